@@ -8,6 +8,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <deque>
 
+#include "net/clock.h"
 #include "net/spawn.h"
 #include "wire/batch.h"
 #include "wire/codes.h"
@@ -36,9 +37,7 @@ wire::SendMessageRequestHeaderV2 send_header(const std::string& topic, std::int3
   header.default_topic = wire::kAutoCreateTopic;
   header.default_topic_queue_nums = 4;
   header.queue_id = queue_id;
-  header.born_timestamp_ms =
-      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-          .count();
+  header.born_timestamp_ms = net::unix_now_ms();
   header.properties = std::string("WAIT\x01true\x02");
   header.reconsume_times = 0;
   header.unit_mode = false;
@@ -195,9 +194,7 @@ Worker pop_worker(std::string topic, std::string group, std::size_t in_flight, s
     header.exp = "*";
     header.order = false;
     while (!window.over()) {
-      header.born_time_ms =
-          std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-              .count();
+      header.born_time_ms = net::unix_now_ms();
       auto response = co_await session.call(wire::make_request(code::kPopMessage, header));
       if (!response || response->code != wire::response_code::kSuccess) {
         const bool empty = response && (response->code == wire::response_code::kPollingTimeout ||

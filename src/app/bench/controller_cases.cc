@@ -4,6 +4,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "net/clock.h"
 #include "net/spawn.h"
 #include "wire/codes.h"
 
@@ -109,9 +110,7 @@ awaitable<void> elect_masters(ControllerSession& session, std::size_t index, Win
     }
     const std::int64_t next = set.master % static_cast<std::int64_t>(session.options().replicas) + 1;
     const wire::ElectMasterRequestHeader header{
-        kBenchCluster, set.name, next, true,
-        std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-            .count()};
+        kBenchCluster, set.name, next, true, net::unix_now_ms()};
     const auto started = SteadyClock::now();
     auto response =
         co_await session.call(index, session.leader(), wire::make_request(code::kControllerElectMaster, header));

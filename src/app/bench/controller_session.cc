@@ -8,6 +8,7 @@
 #include <chrono>
 
 #include "base/parse_number.h"
+#include "net/clock.h"
 #include "net/endpoint.h"
 #include "net/spawn.h"
 #include "rocketmq/gather.h"
@@ -30,11 +31,6 @@ constexpr std::chrono::seconds kPrepareAgainAfter{2};
 constexpr std::size_t kAdoptedMax = 100'000'000;
 constexpr std::string_view kPrefix = "bench-";
 
-std::int64_t wall_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
-
 bool succeeded(const Result<wire::Command>& response) { return response && response->code == rc::kSuccess; }
 
 Error why_not(std::string_view what, const Result<wire::Command>& response) {
@@ -45,7 +41,7 @@ Error why_not(std::string_view what, const Result<wire::Command>& response) {
 }  // namespace
 
 ControllerSession::ControllerSession(asio::io_context& io, const ControllerOptions& options)
-    : io_(io), options_(options), prefix_(fmt::format("{}{}-{}", kPrefix, ::getpid(), wall_ms() % 1'000'000'007)) {
+    : io_(io), options_(options), prefix_(fmt::format("{}{}-{}", kPrefix, ::getpid(), net::unix_now_ms() % 1'000'000'007)) {
   for (std::size_t i = 0; i < std::max<std::size_t>(1, options_.connections); ++i) {
     clients_.push_back(std::make_unique<remoting::Client>(io_, remoting::ClientConfig{}));
   }
@@ -120,10 +116,10 @@ awaitable<Result<wire::Command>> ControllerSession::register_set(std::size_t wor
     if (!next) co_return std::unexpected(next.error());
     const std::int64_t id = next->next_broker_id;
     const std::string address = broker_address(id);
-    const wire::ApplyBrokerIdRequestHeader apply{kBenchCluster, name, id, fmt::format("{};{}", address, wall_ms())};
+    const wire::ApplyBrokerIdRequestHeader apply{kBenchCluster, name, id, fmt::format("{};{}", address, net::unix_now_ms())};
     response = co_await call(worker, leader_, wire::make_request(code::kControllerApplyBrokerId, apply));
     if (!succeeded(response)) co_return response;
-    const wire::RegisterBrokerToControllerRequestHeader registration{kBenchCluster, name, id, address, wall_ms()};
+    const wire::RegisterBrokerToControllerRequestHeader registration{kBenchCluster, name, id, address, net::unix_now_ms()};
     response = co_await call(worker, leader_, wire::make_request(code::kControllerRegisterBroker, registration));
     if (!succeeded(response)) co_return response;
   }
@@ -131,7 +127,7 @@ awaitable<Result<wire::Command>> ControllerSession::register_set(std::size_t wor
 }
 
 awaitable<Result<wire::Command>> ControllerSession::alter(std::size_t worker, ReplicaSet& set, bool all) {
-  const wire::AlterSyncStateSetRequestHeader header{set.name, set.master, set.master_epoch, wall_ms()};
+  const wire::AlterSyncStateSetRequestHeader header{set.name, set.master, set.master_epoch, net::unix_now_ms()};
   wire::Command request = wire::make_request(code::kControllerAlterSyncStateSet, header);
   wire::SyncStateSet wanted{{set.master}, set.in_sync.sync_state_set_epoch};
   for (std::int64_t id = 1; all && id <= static_cast<std::int64_t>(options_.replicas); ++id) {
@@ -171,7 +167,7 @@ awaitable<Result<void>> ControllerSession::make_set(std::size_t worker, ReplicaS
       }
     }
   }
-  const wire::ElectMasterRequestHeader elect{kBenchCluster, set.name, 1, false, wall_ms()};
+  const wire::ElectMasterRequestHeader elect{kBenchCluster, set.name, 1, false, net::unix_now_ms()};
   response = co_await call(worker, leader_, wire::make_request(code::kControllerElectMaster, elect));
   if (!succeeded(response)) co_return std::unexpected(why_not("electing the first master of " + set.name, response));
   co_await look_again(worker, set);
@@ -268,7 +264,7 @@ awaitable<std::size_t> ControllerSession::clean() {
                          std::size_t& cleaned) -> awaitable<bool> {
       while (at < self.named_) {
         const std::string name = fmt::format("{}-{}", self.prefix_, at++);
-        const wire::CleanControllerBrokerDataRequestHeader header{kBenchCluster, name, std::nullopt, true, wall_ms()};
+        const wire::CleanControllerBrokerDataRequestHeader header{kBenchCluster, name, std::nullopt, true, net::unix_now_ms()};
         const auto response =
             co_await self.call(index, self.leader_, wire::make_request(code::kCleanBrokerData, header));
         if (succeeded(response)) ++cleaned;

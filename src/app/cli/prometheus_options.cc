@@ -2,6 +2,7 @@
 
 #include "base/words.h"
 #include "cli/values.h"
+#include "net/clock.h"
 #include "timeseries/series.h"
 
 namespace gantry::cli {
@@ -68,7 +69,7 @@ Result<survey::Grid> prometheus_range(const PrometheusOptions& options) {
     return fail(Errc::invalid_argument, "expected a --step of at least 1s, and a --range from one step to 366d");
   if (range_ms / step_ms > kStepsMax)
     return fail(Errc::invalid_argument, "--range has more than {} steps; raise --step", grouped(kStepsMax));
-  const std::int64_t end_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1) * 1'000;
+  const std::int64_t end_ms = net::unix_now_ms() / 1'000 * 1'000;
   const std::int64_t steps = range_ms / step_ms;
   return survey::Grid{end_ms - steps * step_ms, step_ms, static_cast<std::size_t>(steps) + 1};
 }

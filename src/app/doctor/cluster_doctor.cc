@@ -14,6 +14,7 @@
 #include "doctor/pull_via_pop_doctor.h"
 #include "doctor/replica_doctor.h"
 #include "doctor/stranded_retries.h"
+#include "net/clock.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/connection_advice.h"
@@ -83,9 +84,9 @@ std::optional<std::int64_t> number(const std::map<std::string, std::string>& inf
 // Java brokers, the time since offset -1, that is since one millisecond before 1970.
 asio::awaitable<void> check_clock(ClusterPtr cluster, std::string what, std::string address, Findings& findings) {
   rocketmq::AdminQueries admin(cluster);
-  const std::int64_t before_ms = rocketmq::unix_now_ms();
+  const std::int64_t before_ms = net::unix_now_ms();
   auto spans = co_await admin.time_span(address, "SELF_TEST_TOPIC", "gantry_doctor");
-  const std::int64_t after_ms = rocketmq::unix_now_ms();
+  const std::int64_t after_ms = net::unix_now_ms();
   constexpr std::int64_t kYear2020Ms = 1'577'836'800'000;
   if (!spans || spans->consume_time_span_set.empty()) co_return;
   const std::int64_t broker_ms = spans->consume_time_span_set.front().delay_time_ms - 1;

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/words.h"
+#include "net/clock.h"
 
 namespace gantry::up {
 namespace {
@@ -36,7 +37,7 @@ std::string lag_sentence(std::optional<std::int64_t> lag) {
 
 std::optional<std::vector<Scorecard::Queue>> Scoreboard::read_queues(std::size_t object, const ObjectInputs& inputs,
                                                                      const GroupMonitor& groups, double target_s) {
-  const auto now_ms = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  const auto now_ms = net::steady_now_ms();
   std::vector<Scorecard::Queue> all;
   std::set<std::string> seen;
   for (const Input& input : inputs.scaled_on) {

@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "kube/candidates.h"
+#include "net/clock.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
 #include "triggers/delay_report.h"
@@ -64,7 +65,7 @@ Result<std::unique_ptr<Show>> Show::create(boost::asio::io_context& io, Plan pla
   if (auto bound = show->bind_triggers(); !bound) return std::unexpected(bound.error());
   if (show->plan_.generator) {
     // keys of this run only: an existing cluster may hold those of an earlier one
-    const std::string prefix = fmt::format("{}-{}-", show->plan_.generator->topic, autoscaler::now_ms());
+    const std::string prefix = fmt::format("{}-{}-", show->plan_.generator->topic, net::unix_now_ms());
     show->tally_ = std::make_shared<DeliveryTally>(prefix, show->plan_.generator->messages);
     show->witness_.emplace(show->tally_);
     show->generator_ = std::make_shared<BurstGenerator>(show->cluster_, *show->plan_.generator, show->tally_);

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "net/address_list.h"
+#include "net/clock.h"
 #include "triggers/delay_report.h"
 #include "up/nullable.h"
 
@@ -17,10 +18,6 @@ constexpr std::size_t kOutputLines = 20;
 
 json::value rounded(std::optional<double> value) {
   return value ? json::value(std::round(*value * 10) / 10) : json::value(nullptr);
-}
-
-std::int64_t epoch_ms(std::chrono::system_clock::time_point at) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(at.time_since_epoch()).count();
 }
 
 json::object totals_of(const Show& show) {
@@ -236,7 +233,7 @@ json::object worker_of(const workload::Deployment& deployment, const workload::R
       {"state", std::string(page_state(replica.state))},
       {"pid", runs ? json::value(*replica.pid) : json::value(nullptr)},
       {"restarts", replica.restarts},
-      {"started_at_ms", runs && replica.started_at ? json::value(epoch_ms(*replica.started_at)) : json::value(nullptr)},
+      {"started_at_ms", runs && replica.started_at ? json::value(net::to_ms(*replica.started_at)) : json::value(nullptr)},
       {"exit", exit},
       {"error", workload::is_failing(replica) ? replica.last_error : ""},
       {"output", std::move(output)}};
@@ -267,7 +264,7 @@ json::object worker_of(const workload::JobSet& jobs, const workload::JobStatus& 
           {"state", waits ? "backoff" : std::string(page_state(job.state))},
           {"pid", runs ? json::value(*job.pid) : json::value(nullptr)},
           {"restarts", job.failed},
-          {"started_at_ms", runs && job.started_at ? json::value(epoch_ms(*job.started_at)) : json::value(nullptr)},
+          {"started_at_ms", runs && job.started_at ? json::value(net::to_ms(*job.started_at)) : json::value(nullptr)},
           {"exit", exit},
           {"error", waits ? job.last_error : ""},
           {"output", std::move(output)}};
@@ -306,7 +303,7 @@ json::object state_json(const Show& show, const Program& program) {
   for (const std::string& address : net::split_address_list(show.plan().name_servers)) name_servers.emplace_back(address);
   return {{"version", program.version},
           {"command", program.command},
-          {"now_ms", autoscaler::now_ms()},
+          {"now_ms", net::unix_now_ms()},
           {"mode", show.plan().embedded ? "embedded" : "cluster"},
           {"name_servers", std::move(name_servers)},
           {"bootstrap_servers", show.plan().bootstrap_servers},

@@ -6,21 +6,6 @@ namespace gantry::autoscaler {
 
 using boost::asio::awaitable;
 
-std::int64_t now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
-
-namespace {
-
-// Scaling waits and measures by a clock that nobody sets: an hour back on the wall is not an hour without scaling.
-std::int64_t steady_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
-
-}  // namespace
-
 ScaledObjectRunner::ScaledObjectRunner(boost::asio::io_context& io, kube::ScaledObject object,
                                        scaling::ScaledObjectSpec spec, ScaleTarget target, ReadTrigger read,
                                        WallClock wall_clock)
@@ -28,7 +13,7 @@ ScaledObjectRunner::ScaledObjectRunner(boost::asio::io_context& io, kube::Scaled
       target_(std::move(target)),
       read_(std::move(read)),
       wall_clock_(std::move(wall_clock)),
-      autoscaler_(std::make_unique<scaling::Autoscaler>(std::move(spec), steady_ms())),
+      autoscaler_(std::make_unique<scaling::Autoscaler>(std::move(spec), net::steady_now_ms())),
       scope_(io) {}
 
 void ScaledObjectRunner::start() {
@@ -37,7 +22,7 @@ void ScaledObjectRunner::start() {
 
 void ScaledObjectRunner::stop() { scope_.cancel(); }
 
-scaling::Explanation ScaledObjectRunner::explain() const { return autoscaler_->explain(steady_ms()); }
+scaling::Explanation ScaledObjectRunner::explain() const { return autoscaler_->explain(net::steady_now_ms()); }
 
 bool ScaledObjectRunner::watches_push() const {
   return target_.replicas().desired == 0 &&
@@ -47,7 +32,7 @@ bool ScaledObjectRunner::watches_push() const {
 
 awaitable<void> ScaledObjectRunner::run() {
   while (!scope_.is_cancelled()) {
-    const std::int64_t until_due_ms = std::max<std::int64_t>(0, autoscaler_->next_due_ms() - steady_ms());
+    const std::int64_t until_due_ms = std::max<std::int64_t>(0, autoscaler_->next_due_ms() - net::steady_now_ms());
     std::chrono::milliseconds wait(until_due_ms);
     if (watches_push()) wait = std::min(wait, kPushInterval);
     co_await scope_.sleep(wait);
@@ -57,8 +42,8 @@ awaitable<void> ScaledObjectRunner::run() {
     if (scope_.is_cancelled()) co_return;
     const bool pushed = watches_push() && std::any_of(observation.triggers.begin(), observation.triggers.end(),
                                                       [](const auto& t) { return t.active.value_or(false); });
-    if (pushed) autoscaler_->poll_at_once(steady_ms());
-    if (autoscaler_->next_due_ms() <= steady_ms()) decide(observation);
+    if (pushed) autoscaler_->poll_at_once(net::steady_now_ms());
+    if (autoscaler_->next_due_ms() <= net::steady_now_ms()) decide(observation);
   }
 }
 
@@ -76,7 +61,7 @@ awaitable<scaling::Observation> ScaledObjectRunner::observe() {
 }
 
 void ScaledObjectRunner::decide(const scaling::Observation& observation) {
-  const scaling::Decision& decision = autoscaler_->step(observation, steady_ms());
+  const scaling::Decision& decision = autoscaler_->step(observation, net::steady_now_ms());
   decided_at_ms_ = wall_clock_();
   if (decision.polled) active_ = decision.active;
   last_error_.clear();

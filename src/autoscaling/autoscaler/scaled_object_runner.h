@@ -12,13 +12,11 @@
 
 #include "base/error.h"
 #include "kube/scaled_object.h"
+#include "net/clock.h"
 #include "net/scope.h"
 #include "scaling/autoscaler.h"
 
 namespace gantry::autoscaler {
-
-// Epoch milliseconds by the system's clock.
-std::int64_t now_ms();
 
 // What is scaled. Called on the runner's thread only.
 struct ScaleTarget {
@@ -46,7 +44,7 @@ class ScaledObjectRunner : public std::enable_shared_from_this<ScaledObjectRunne
 
   // All on the one thread that runs `io`. `spec` must come from spec_of(object).
   ScaledObjectRunner(boost::asio::io_context& io, kube::ScaledObject object, scaling::ScaledObjectSpec spec,
-                     ScaleTarget target, ReadTrigger read, WallClock wall_clock = now_ms);
+                     ScaleTarget target, ReadTrigger read, WallClock wall_clock = net::unix_now_ms);
 
   void start();
   void stop();  // no further decision is made; replicas stay as they are

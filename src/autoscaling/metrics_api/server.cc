@@ -16,6 +16,7 @@
 #include "metrics_api/pod_values.h"
 #include "metrics_api/request.h"
 #include "metrics_api/scraped_values.h"
+#include "net/clock.h"
 #include "net/log_limit.h"
 
 namespace gantry::metrics_api {
@@ -25,8 +26,7 @@ namespace asio = boost::asio;
 namespace {
 
 std::string now() {
-  return timestamp_of(
-      std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count());
+  return timestamp_of(net::unix_now_ms() / 1'000);
 }
 
 Result<double> value_of(const scaling::TriggerReading& reading, Unit unit) {

@@ -9,6 +9,8 @@
 #include <map>
 #include <string>
 
+#include "net/clock.h"
+
 namespace gantry::scaler {
 
 class LookBudget {
@@ -39,7 +41,7 @@ class LookBudget {
   // Until the next look, at most interval(): at the same times for all who look at the same, at different ones for others.
   std::chrono::milliseconds until_next(const Cluster& cluster, const std::string& what, Clock::time_point now) const {
     const auto interval = this->interval(cluster).count();
-    const auto at = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
+    const auto at = net::to_ms(now);
     const auto phase = static_cast<std::int64_t>(std::hash<std::string>()(what) % static_cast<std::size_t>(interval));
     return std::chrono::milliseconds(interval - (at + phase) % interval);
   }

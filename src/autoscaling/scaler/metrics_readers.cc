@@ -1,5 +1,6 @@
 #include "scaler/metrics_readers.h"
 
+#include "net/clock.h"
 #include "rocketmq/identity.h"
 
 namespace gantry::scaler {
@@ -31,7 +32,7 @@ awaitable<Result<scaling::TriggerReading>> read_value(std::shared_ptr<Questions>
   if ((*trigger)->info().delay.target_s) {  // for its metrics, the dashboard and `gantry explain`
     const ScaledObjectRef ref{metric.name, metric.namespace_name, definition.metadata};
     const std::string error = read ? "" : read.error().message;
-    questions->objects->record(ref, &(*trigger)->info(), &read, error, rocketmq::unix_now_ms());
+    questions->objects->record(ref, &(*trigger)->info(), &read, error, net::unix_now_ms());
   }
   if (!read) co_return std::unexpected(read.error());
   co_return std::move(read->value);

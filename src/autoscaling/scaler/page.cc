@@ -3,6 +3,7 @@
 #include <random>
 
 #include "http/percent_encoding.h"
+#include "net/clock.h"
 #include "rocketmq/identity.h"
 #include "scaler/explanation_json.h"
 #include "scaler/peers.h"
@@ -42,7 +43,7 @@ boost::asio::awaitable<http::Response> serve_list(Page page, http::Request reque
   if (!query) co_return http::error(query.error());
   std::string path = "/api/triggers?from=" + page.instance;
   const PeerResponses others = co_await ask_peers(page, request, std::move(path));
-  co_return http::json(list_json(*page.objects, page.replicas(), *query, rocketmq::unix_now_ms(), others));
+  co_return http::json(list_json(*page.objects, page.replicas(), *query, net::unix_now_ms(), others));
 }
 
 // ".../NAMESPACE/NAME"
@@ -54,7 +55,7 @@ boost::asio::awaitable<http::Response> serve_object(Page page, http::Request req
   std::string path =
       fmt::format("{}/{}/{}?local=true", kObjects, http::percent_encode(namespace_name), http::percent_encode(name));
   const PeerResponses others = co_await ask_peers(page, request, std::move(path));
-  const auto object = object_json(*page.objects, page.replicas(), namespace_name, name, rocketmq::unix_now_ms(), others);
+  const auto object = object_json(*page.objects, page.replicas(), namespace_name, name, net::unix_now_ms(), others);
   if (!object) co_return http::error(object.error());
   co_return http::json(*object);
 }
@@ -63,7 +64,7 @@ boost::asio::awaitable<http::Response> serve_explanations(Page page, http::Reque
   const std::string name(request.parameter("name"));
   std::string path = "/api/explanations?local=true&name=" + http::percent_encode(name);
   const PeerResponses others = co_await ask_peers(page, request, std::move(path));
-  const auto found = explanations_json(*page.objects, page.replicas(), name, rocketmq::unix_now_ms(), others);
+  const auto found = explanations_json(*page.objects, page.replicas(), name, net::unix_now_ms(), others);
   if (!found) co_return not_found(found.error());
   co_return http::json(*found);
 }
@@ -86,7 +87,7 @@ void serve_page(boost::asio::io_context& io, http::Server& server, std::shared_p
   route("/api/explanations", serve_explanations);
   server.get("/api/triggers", [page](const http::Request& request) {
     if (request.parameter("from") == page.instance) return http::json(boost::json::object());
-    return http::json(triggers_json(*page.objects, page.replicas(), rocketmq::unix_now_ms()));
+    return http::json(triggers_json(*page.objects, page.replicas(), net::unix_now_ms()));
   });
   server.get("/healthz", [](const http::Request&) { return http::text("ok\n"); });
 }

@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include "kube_api/access.h"
+#include "net/clock.h"
 #include "rocketmq/identity.h"
 #include "scaler/metrics_readers.h"
 #include "scaler/own_series.h"
@@ -172,7 +173,7 @@ void Scaler::begin_observers() {
 }
 
 std::string Scaler::series() {
-  const std::int64_t now_ms = rocketmq::unix_now_ms();
+  const std::int64_t now_ms = net::unix_now_ms();
   const OwnCounts counts{questions_->reader->clusters(), watch_->triggers(), grpc_->calls()};
   silence_.update(replicas(), *questions_->objects, now_ms);
   return own_series(*questions_->objects, counts, now_ms, replicas()) + silence_.series() + observers_->series() +
@@ -190,8 +191,8 @@ Result<void> Scaler::begin_page() {
 
 void Scaler::tidy() {
   questions_->reader->close_idle();
-  silence_.update(replicas(), *questions_->objects, rocketmq::unix_now_ms());
-  questions_->objects->forget_old(rocketmq::unix_now_ms());
+  silence_.update(replicas(), *questions_->objects, net::unix_now_ms());
+  questions_->objects->forget_old(net::unix_now_ms());
   if (metrics_ && config_.settings.exporter && !config_.settings.exporter->credentials.empty()) {
     // what cannot be read, as in the middle of a rotation, stays as it was
     if (auto credentials = exporter_credentials(config_.settings)) metrics_->rotate(std::move(*credentials));

@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "net/clock.h"
 #include "triggers/member_reports.h"
 
 namespace gantry::triggers {
@@ -96,7 +97,7 @@ class DelayTrigger : public Trigger {
     if (workload && (workload->desired > 0 || sample->members.value_or(0) == 0)) sample->workload = workload;
     sample->awaits_workload = scale_.awaits_hpa && !workload;
     sample->hpa_tolerance = scale_.tolerance;
-    const auto unix_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+    const auto unix_ms = net::unix_now_ms();
     const scaling::Guard::Now now{history.read_at_ms, unix_ms};
     GuardRecords& records = histories_->records();
     if (const auto* record = records.find(history.record_key)) history.target.recall(*record, now);
@@ -105,7 +106,7 @@ class DelayTrigger : public Trigger {
   }
 
   void resize(TriggerRead& result, const Workload& workload) {
-    const auto now_ms = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+    const auto now_ms = net::steady_now_ms();
     scaling::DelayOptions options = info().delay;
     FlowHistories::History& history = history_of("", options, now_ms);
     const auto replicas = workload ? std::optional(workload->desired) : std::nullopt;

@@ -1,5 +1,6 @@
 #include "triggers/trigger_reader.h"
 
+#include "net/clock.h"
 #include "triggers/default_settings.h"
 #include "triggers/delay_options.h"
 #include "triggers/delay_trigger.h"
@@ -69,7 +70,7 @@ std::size_t TriggerReader::clusters() const {
 }
 
 void TriggerReader::close_idle() {
-  histories_->forget_idle(std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1));
+  histories_->forget_idle(net::steady_now_ms());
   for (const auto& [name, running] : sources_) running.source->close_idle();
 }
 

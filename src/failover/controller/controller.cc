@@ -36,6 +36,7 @@
 #include "controller/status/view.h"
 #include "controller/storage/disk_usage.h"
 #include "net/alarm.h"
+#include "net/clock.h"
 #include "net/open_files.h"
 #include "net/scope.h"
 #include "raft/frames.h"
@@ -81,21 +82,6 @@ std::size_t connections_allowed(std::size_t configured) {
   return possible;
 }
 
-MonotonicMs monotonic_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
-
-std::int64_t monotonic_us() {
-  return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
-
-std::int64_t wall_clock_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
-
 }  // namespace
 
 // The log is opened after the replica that listens to it, so calls go through here.
@@ -111,8 +97,8 @@ class Controller::Impl final : public ReplicatedLog {
         settings_(config_),
         client_(io, peer_client()),
         broker_client_(io, broker_client()),
-        replica_(replica_settings(), *this, {monotonic_ms, wall_clock_ms, [this] { flush_soon(); }}),
-        log_meter_(replica_, monotonic_us),
+        replica_(replica_settings(), *this, {net::steady_now_ms, net::unix_now_ms, [this] { flush_soon(); }}),
+        log_meter_(replica_, net::steady_now_us),
         participation_(io, client_, config_, certificates_, meters_.raft, log_meter_, participation_env()),
         forwarder_(client_, replica_, directory_),
         doors_(io, client_, replica_),

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/alarm.h"
+#include "net/clock.h"
 #include "net/scope.h"
 #include "net/watched_tls.h"
 #include "proxy/admin/admin_listener.h"
@@ -260,7 +261,7 @@ class Proxy::Impl {
 
   bool is_silent(const std::string& broker, bool reads) const {
     const std::string* address = clusters_.address(broker, reads);
-    return address == nullptr || pool_.endpoints.gives_no_answers(*address, !reads, steady_now_ms());
+    return address == nullptr || pool_.endpoints.gives_no_answers(*address, !reads, net::steady_now_ms());
   }
 
   ProxyView view() const {
@@ -286,7 +287,7 @@ class Proxy::Impl {
       }
     }
     for (const auto& [address, endpoint] : pool_.endpoints.all()) {
-      if (endpoint.health.is_forgotten(steady_now_ms())) continue;
+      if (endpoint.health.is_forgotten(net::steady_now_ms())) continue;
       view.endpoints.push_back({.address = address,
                                 .connections = endpoint.connections,
                                 .active = endpoint.active,
@@ -295,11 +296,11 @@ class Proxy::Impl {
                                 .failures = endpoint.failures,
                                 .refused = endpoint.refused,
                                 .ejected = endpoint.health.is_ejected(),
-                                .hangs = endpoint.storing.hangs(steady_now_ms()),
+                                .hangs = endpoint.storing.hangs(net::steady_now_ms()),
                                 .rejected_sends = endpoint.rejected_sends});
-      if (endpoint.responded_ms) view.endpoints.back().silent_for_ms = steady_now_ms() - *endpoint.responded_ms;
+      if (endpoint.responded_ms) view.endpoints.back().silent_for_ms = net::steady_now_ms() - *endpoint.responded_ms;
     }
-    view.converted_groups = converted_groups_->stats(steady_now_ms());
+    view.converted_groups = converted_groups_->stats(net::steady_now_ms());
     view.has_unchecked_users = pool_.gate && pool_.gate->knows_unchecked_users();
     if (pool_.gate) view.start_problem = pool_.gate->why_not_ready();
     if (access_) view.access = access_->view();

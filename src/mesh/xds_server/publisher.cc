@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/clock.h"
 #include "net/endpoint.h"
 #include "routing/broker_names.h"
 #include "wire/headers/send.h"
@@ -13,10 +14,6 @@ namespace {
 
 constexpr std::chrono::seconds kTickInterval{1};
 constexpr int kRepublishBatch = 200;  // topics per turn of the event loop
-
-std::int64_t now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(Publisher::Clock::now().time_since_epoch()).count();
-}
 
 }  // namespace
 
@@ -56,7 +53,7 @@ Result<void> Publisher::configure(const route_config::Mesh& mesh) {
     pollers_.push_back(same == before.end() ? make_poller(name) : std::move(*same));
     pollers_.back()->name_servers().set_addresses(addresses[name]);
   }
-  rules_.use(mesh.routes, names, now_ms());
+  rules_.use(mesh.routes, names, net::steady_now_ms());
   has_checked_names_ = false;
   publish_brokers();
   return {};
@@ -155,7 +152,7 @@ std::optional<std::vector<Layout>> Publisher::layouts_of(const std::string& topi
 
 void Publisher::publish(const std::string& name, Topic& topic) {
   if (!cache_.is_warm()) return;
-  const auto rules = rules_.rules_for(name, now_ms(), [&](const routing::Route& route) {
+  const auto rules = rules_.rules_for(name, net::steady_now_ms(), [&](const routing::Route& route) {
     return make_layout(&route, queues_of(name), clusters_.brokers()).is_writable(clusters_.brokers());
   });
   auto layouts = layouts_of(name, rules);
@@ -207,7 +204,7 @@ void Publisher::tick() {
     return expired;
   });
   if (clusters_.expire(now)) publish_brokers();
-  if (std::exchange(was_migrating_, rules_.is_migrating(now_ms()))) republish_all();
+  if (std::exchange(was_migrating_, rules_.is_migrating(net::steady_now_ms()))) republish_all();
 }
 
 }  // namespace gantry::xds_server

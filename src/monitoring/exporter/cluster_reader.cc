@@ -7,6 +7,7 @@
 #include "exporter/client_details.h"
 #include "exporter/readings.h"
 #include "lag/member_names.h"
+#include "net/clock.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
@@ -182,7 +183,7 @@ asio::awaitable<Result<void>> ClusterReader::list_brokers(Cycle& cycle) {
 }
 
 asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
-  facts.started_ms = rocketmq::unix_now_ms();
+  facts.started_ms = net::unix_now_ms();
   Cycle cycle{facts};
   const auto listed = co_await list_brokers(cycle);
   if (!listed && rocketmq::is_refusal(listed.error()) && !config_.named_pairs.empty()) {

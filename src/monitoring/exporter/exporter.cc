@@ -12,6 +12,7 @@
 #include "backlog/retired.h"
 #include "exporter/cluster_reader.h"
 #include "exporter/snapshot.h"
+#include "net/clock.h"
 #include "net/log_limit.h"
 #include "net/scope.h"
 
@@ -20,12 +21,6 @@ namespace gantry::exporter {
 namespace asio = boost::asio;
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
-
-namespace {
-
-std::int64_t steady_ms() { return std::chrono::duration_cast<milliseconds>(Clock::now().time_since_epoch()).count(); }
-
-}  // namespace
 
 class Exporter::Impl : public std::enable_shared_from_this<Impl> {
  public:
@@ -81,7 +76,7 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
     ClusterFacts facts;
     co_await reader_.read(facts);
     if (scope_.is_cancelled()) co_return;
-    memory_.learn(facts, steady_ms(), config_);
+    memory_.learn(facts, net::steady_now_ms(), config_);
     for (const auto& [request, count] : facts.errors) errors_[request] += count;
     note_health(facts);
 
@@ -92,7 +87,7 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
     }
     readings.finish();
     co_await asio::post(io_, asio::use_awaitable);
-    const Snapshot snapshot = make_snapshot(readings, config_, rates_, steady_ms());
+    const Snapshot snapshot = make_snapshot(readings, config_, rates_, net::steady_now_ms());
 
     TextWriter out(config_.text_bytes_max);
     const auto write_all = [&](std::span<const WriteSeries> all) -> asio::awaitable<void> {

@@ -5,6 +5,7 @@
 
 #include "lag/arrival_sample.h"
 #include "lag/match_index.h"
+#include "net/clock.h"
 #include "queueing/subscription.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
@@ -339,7 +340,7 @@ asio::awaitable<std::int64_t> BacklogScanner::read_ages(std::vector<QueueScan>& 
   }
   co_await run_scans(io_, scans.front().address(), std::move(ages));
   const auto clock = std::ranges::find_if(scans, knows_clock);
-  co_return clock == scans.end() ? rocketmq::unix_now_ms() : *clock->broker_time_ms();
+  co_return clock == scans.end() ? net::unix_now_ms() : *clock->broker_time_ms();
 }
 
 asio::awaitable<void> BacklogScanner::read_windows(rocketmq::AdminQueries admin, const ScanTarget& target,

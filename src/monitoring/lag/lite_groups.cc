@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/clock.h"
 #include "queueing/lite_topics.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
@@ -117,7 +118,7 @@ boost::asio::awaitable<Fact<LiteLag>> LiteGroups::read(rocketmq::AdminQueries ad
   if (!info) co_return failed(info.error().message);
   if (info->parent_topic != query.topic) co_return std::nullopt;
   if (is_embedded && kinds_.size() < kKindsMax) kinds_[key].kind = Kind::lite;
-  co_return lite_lag_of(broker.name, *info, query.needs, rocketmq::unix_now_ms());
+  co_return lite_lag_of(broker.name, *info, query.needs, net::unix_now_ms());
 }
 
 }  // namespace gantry::lag

@@ -4,6 +4,7 @@
 
 #include "base/sweep.h"
 #include "lag/running_info.h"
+#include "net/clock.h"
 #include "rocketmq/member_reports.h"
 
 namespace gantry::lag {
@@ -13,16 +14,12 @@ constexpr std::chrono::milliseconds kBackgroundReportWait{5'000};
 constexpr std::size_t kAwaitedReportsMax = 4;
 constexpr std::int64_t kScheduleUnusedMs = 900'000;
 
-std::int64_t report_clock_ms() {
-  return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-}
-
 void record_report(const std::string& member, const rocketmq::MemberReport& received, ReportSchedule& schedule) {
   using enum rocketmq::NoReport::Cause;
-  const std::int64_t now_ms = report_clock_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   if (received) {
     auto report = report_of(*received->info);
-    if (report) report->at_ms = received->requested_at.time_since_epoch() / std::chrono::milliseconds(1);
+    if (report) report->at_ms = net::to_ms(received->requested_at);
     if (report) report->member = std::hash<std::string>()(member);
     schedule.on_response(member, report ? std::make_shared<ConsumerReport>(std::move(*report)) : nullptr, now_ms);
   } else if (received.error().cause == denied) {
@@ -76,7 +73,7 @@ ReportReader::~ReportReader() = default;
 
 std::shared_ptr<const ConsumerReports> ReportReader::poll(const LagReading& reading,
                                                           std::vector<rocketmq::MemberList> lists) {
-  const std::int64_t now_ms = report_clock_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   const auto schedule = state_->schedule_of(reading.group, now_ms);
   rocketmq::ReportQuery query{.group = reading.group, .lists = std::move(lists), .wait = kBackgroundReportWait};
   query.members = schedule->take_due(reading, rocketmq::member_ids(query.lists), now_ms, state_->budget);
@@ -89,7 +86,7 @@ std::shared_ptr<const ConsumerReports> ReportReader::poll(const LagReading& read
 
 boost::asio::awaitable<std::shared_ptr<const ConsumerReports>> ReportReader::read(
     LagReading reading, std::vector<rocketmq::MemberList> lists) {
-  const std::int64_t now_ms = report_clock_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   const auto schedule = state_->schedule_of(reading.group, now_ms);
   rocketmq::ReportQuery query{.group = reading.group, .lists = std::move(lists)};
   query.members =

@@ -6,6 +6,7 @@
 #include "backlog/retired.h"
 #include "lag/client_facts.h"
 #include "lag/pop_activity.h"
+#include "net/clock.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/member_reports.h"
@@ -37,10 +38,6 @@ constexpr const char* kWithoutReports =
     "the consumers' reports are switched off, so their threads, their handling time and the messages that POP consumers "
     "hold on Apache brokers are unknown; a delay target measures the capacity from the offsets";
 constexpr std::size_t kBrokersRememberedMax = 10'000;
-
-std::int64_t reading_clock_ms() {
-  return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-}
 
 bool any_racing(const FactsByQueue& facts) {
   return std::ranges::any_of(facts, [](const auto& entry) { return is_racing(entry.second); });
@@ -349,8 +346,8 @@ void RocketmqLag::leave_out_retired(const std::vector<TopicBroker>& brokers, std
 std::optional<MessageFilter> RocketmqLag::choose_filter(const LagQuery& query, const BrokerPart& part) {
   const std::optional<MessageFilter>& shown = part.profile.filter;
   if (!config_.for_triggers) return query.filter ? query.filter : shown;
-  if (part.has_members()) subscriptions_.learn(query.group, ***part.members, reading_clock_ms());
-  const auto subscribed = subscriptions_.filter_of(query.group, query.topic, shown, reading_clock_ms());
+  if (part.has_members()) subscriptions_.learn(query.group, ***part.members, net::steady_now_ms());
+  const auto subscribed = subscriptions_.filter_of(query.group, query.topic, shown, net::steady_now_ms());
   return filter_to_count(query.filter, subscribed, shown && part.profile.connected);
 }
 
@@ -372,14 +369,14 @@ asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicB
   }
   if (may_be_lite(part.queues)) part.lite = co_await lite_.read(admin, broker, query, part.is_embedded);
 
-  settle_mode(query.topic, query.group, part, memory_, reading_clock_ms());
+  settle_mode(query.topic, query.group, part, memory_, net::steady_now_ms());
   if (part.is_lite() || profile.broadcasting) co_return;
   const bool can_ask_members = needs.consumers && query.asks_consumers && !part.is_behind_endpoint;
   if (profile.pop && !profile.is_set_to_pop && can_ask_members && part.knows_members()) {
     rocketmq::MemberList list = part.member_list();
     const ReportWait wait{is_command(query), query.reports_until};
     part.member_mode = co_await member_modes_.read(query.topic, query.group, std::move(list), wait);
-    settle_mode(query.topic, query.group, part, memory_, reading_clock_ms());
+    settle_mode(query.topic, query.group, part, memory_, net::steady_now_ms());
   }
 
   const ScanTarget target{address, query.topic, query.group, profile.filter.value_or(MessageFilter{})};
@@ -420,8 +417,8 @@ asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vect
   const bool has_holders = !holders.lists.empty();
   const ReportWait wait{is_command(query), query.reports_until};
   if (query.asks_consumers && has_holders) facts.held = co_await held_.read(std::move(holders), wait);
-  memory_.drained.leave_out(facts, reading_clock_ms());
-  LagReading reading = combine(std::move(facts), memory_, reading_clock_ms());
+  memory_.drained.leave_out(facts, net::steady_now_ms());
+  LagReading reading = combine(std::move(facts), memory_, net::steady_now_ms());
 
   if (!query.asks_consumers) {
     if (wants_reports || has_holders) reading.warnings.emplace_back(kWithoutReports);
@@ -477,7 +474,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   if (config_.for_triggers) {
     reading.subscribed_topics = subscriptions_.topics_of(query.group);
     // Members that have left look like unlisted ones for a while, and must not be started again for that.
-    const bool have_left = !reading.consumers && subscriptions_.had_members_lately(query.group, reading_clock_ms());
+    const bool have_left = !reading.consumers && subscriptions_.had_members_lately(query.group, net::steady_now_ms());
     if (reading.omits_held_messages() && reading.gaps.empty() && !have_left)
       reading.may_hold_messages = co_await may_be_busy(cluster_->io(), admin, std::move(pop_brokers), query);
   }

@@ -4,6 +4,7 @@
 
 #include "messaging/lite.h"
 #include "messaging_server/handlers.h"
+#include "net/clock.h"
 
 namespace gantry::messaging_server {
 namespace {
@@ -31,7 +32,7 @@ Outcome<Lease> stated_lease(const Client& client, const Request& request, const 
 
 // Brokers report success for a late request, whether or not it still has an effect.
 Outcome<void> check_not_expired(const messaging::Receipt& receipt) {
-  const std::int64_t late_ms = unix_ms() - receipt.expires_ms();
+  const std::int64_t late_ms = net::unix_now_ms() - receipt.expires_ms();
   if (late_ms < 0) return {};  // A broker can deliver the message again in the millisecond of the expiry.
   return reject(v2::INVALID_RECEIPT_HANDLE,
                 "receipt handle is expired, for {} ms, so the message can be delivered again", late_ms);

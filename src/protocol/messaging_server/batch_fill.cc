@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "net/alarm.h"
+#include "net/clock.h"
 #include "queueing/pop_size.h"
 #include "wire/codes.h"
 #include "wire/message.h"
@@ -61,7 +62,7 @@ class BatchFiller : public std::enable_shared_from_this<BatchFiller> {
     requested_ = static_cast<std::int32_t>(queueing::pop_count_within(room_bytes, missing_, missing_));
     queueing::TimedPop pop{fill_.pop_request(requested_, static_cast<int>(responses_.size())), fill_.broker};
     client_->peer->call(
-        context.broker_clocks.next_attempt(pop, steady_ms()),
+        context.broker_clocks.next_attempt(pop, net::steady_now_ms()),
         [self = shared_from_this()](wire::Command&& response) { self->on_popped(std::move(response)); });
   }
 

@@ -4,6 +4,7 @@
 
 #include "messaging/lite.h"
 #include "messaging/strict_limits.h"
+#include "net/clock.h"
 #include "queueing/topic_names.h"
 
 namespace gantry::messaging_server {
@@ -81,7 +82,7 @@ bool Client::reads_lite_topics(const wire::SubscriptionGroupConfig& group) const
 
 void Client::hear() {
   last_call = Clock::now();
-  leases->hear(steady_ms(last_call));
+  leases->hear(net::to_ms(last_call));
 }
 
 void Client::end_receives() {

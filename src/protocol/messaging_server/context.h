@@ -52,13 +52,4 @@ struct Context {
   net::Scope scope{io};  // Cancelled when the front end stops. The backend must not be used after that.
 };
 
-inline std::int64_t steady_ms(Clock::time_point time = Clock::now()) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
-}
-
-inline std::int64_t unix_ms() {
-  using std::chrono::duration_cast, std::chrono::milliseconds, std::chrono::system_clock;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
-}
-
 }  // namespace gantry::messaging_server

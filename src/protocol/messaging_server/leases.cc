@@ -10,6 +10,7 @@
 #include "base/parse_number.h"
 #include "messaging/lite.h"
 #include "messaging_server/message_stream.h"
+#include "net/clock.h"
 #include "queueing/member_id.h"
 #include "wire/bodies/consumer.h"
 #include "wire/codes.h"
@@ -94,12 +95,12 @@ void Leases::replace(const Client& former, const ClientPtr& successor) {
 
 void Leases::leave() {
   if (std::exchange(has_left_, true)) return;
-  if (replicas_ && replicas_->any()) linger_until_ms_ = steady_ms() + (3 * poll_ms_);
+  if (replicas_ && replicas_->any()) linger_until_ms_ = net::steady_now_ms() + (3 * poll_ms_);
   wake_at(0);
 }
 
 bool Leases::needs(const Client& client) const {
-  return client_.lock().get() == &client && (table_.size() > 0 || steady_ms() < linger_until_ms_);
+  return client_.lock().get() == &client && (table_.size() > 0 || net::steady_now_ms() < linger_until_ms_);
 }
 
 bool Leases::delays_drain() const {
@@ -126,7 +127,7 @@ std::shared_ptr<messaging::Batch> Leases::begin_batch(const ReceiveRequest& requ
   auto batch =
       std::make_shared<messaging::Batch>(messaging::Batch{.group = request.group,
                                                           .topic = request.subscription.topic,
-                                                          .began_ms = steady_ms(),
+                                                          .began_ms = net::steady_now_ms(),
                                                           .is_renewed = request.is_push && config.renews(),
                                                           .is_released = request.is_push && !config.keeps_messages});
   if (replicas_) wake_at(batch->began_ms + poll_ms_);  // To look for other replicas.
@@ -153,7 +154,7 @@ void Leases::add(const std::shared_ptr<messaging::Batch>& batch, const messaging
 void Leases::release(ClientPeer& peer, const messaging::Lease& lease) {
   if (table_.release(messaging::key_of(lease))) return wake();
   // One-way, so that it is still delivered after the peer has closed.
-  if (lease.receipt.expires_ms() > unix_ms() + messaging::kReleaseDelayMs)
+  if (lease.receipt.expires_ms() > net::unix_now_ms() + messaging::kReleaseDelayMs)
     peer.oneway(messaging::change_invisible_request(lease, messaging::kReleaseDelayMs));
 }
 
@@ -199,7 +200,7 @@ void Leases::on_settled(const Claim& claim, std::optional<std::int64_t> retry_af
   if (claim.is_held) {
     table_.unclaim(claim.key, true);
   } else if (context_->config.is_proxy) {
-    const std::int64_t now_ms = steady_ms();
+    const std::int64_t now_ms = net::steady_now_ms();
     if (!log_.empty() && (log_.size() >= kLeasesPerClientMax || context_->leases >= kLeasesMax)) log_.pop_front();
     log_.push_back({{claim.key, retry_after_ms}, now_ms});
     ++log_end_;
@@ -213,7 +214,7 @@ void Leases::on_settled(const Claim& claim, std::optional<std::int64_t> retry_af
 void Leases::on_delayed(const Claim& claim, const messaging::Receipt& changed) {
   on_settled(claim);
   if (!context_->config.is_proxy || messaging::is_ordered(changed) || table_.size() >= kLeasesPerClientMax / 2) return;
-  add(std::make_shared<messaging::Batch>(messaging::Batch{claim.lease.group, claim.lease.topic, steady_ms()}), changed,
+  add(std::make_shared<messaging::Batch>(messaging::Batch{claim.lease.group, claim.lease.topic, net::steady_now_ms()}), changed,
       0);
 }
 
@@ -233,7 +234,7 @@ void Leases::add_other_members(std::map<std::string, std::string>& properties) c
     const Leases& other = **next;
     if (&other == this) break;
     std::string& held = properties[queueing::kHeldMemberPrefix + other.member_.id];
-    held = queueing::encode_held(other.table_.count(member_.group, unix_ms()));
+    held = queueing::encode_held(other.table_.count(member_.group, net::unix_now_ms()));
     bytes += other.member_.id.size() + held.size();
   }
 }
@@ -243,7 +244,7 @@ wire::Command Leases::running_info(const wire::Command& request) {
   if (const auto cursor = parse_number<std::uint64_t>(request.fields.get(messaging::kCursorField))) {
     messaging::encode_report(report_since(*cursor), info.properties);
   } else {
-    const queueing::HeldMessages held = table_.count(member_.group, unix_ms());
+    const queueing::HeldMessages held = table_.count(member_.group, net::unix_now_ms());
     info.properties[queueing::kHeldField] = queueing::encode_held(held);
     for (const auto& [queue, in] : held)
       info.mq_pop_table[queue].wait_ack_count = static_cast<std::int32_t>(in.unordered + in.ordered + in.retried);
@@ -258,7 +259,7 @@ wire::Command Leases::running_info(const wire::Command& request) {
 }
 
 messaging::ReplicaReport Leases::report_since(std::uint64_t cursor) {
-  const std::int64_t now_ms = steady_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   messaging::ReplicaReport report{
       .silent_ms = now_ms - heard_ms_, .has_left = has_left_, .is_draining = context_->is_draining, .cursor = log_end_};
   const std::size_t unread = std::min<std::uint64_t>(log_end_ - std::min(cursor, log_end_), log_.size());
@@ -270,7 +271,7 @@ messaging::ReplicaReport Leases::report_since(std::uint64_t cursor) {
 }
 
 void Leases::on_report(messaging::ReplicaReport&& report) {
-  const std::int64_t now_ms = steady_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   heard_elsewhere_ms_ = std::max(heard_elsewhere_ms_, now_ms - report.silent_ms);
   if (!report.leases.empty()) {
     for (messaging::Handover& lease : report.leases) {
@@ -326,7 +327,7 @@ void Leases::check_permissions(const ClientPeer& peer, std::int64_t now_ms) {
 void Leases::step() {
   const ClientPtr client = client_.lock();
   if (!client || !client->peer->is_open()) return;
-  const std::int64_t now_ms = steady_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   while (!log_.empty() && now_ms >= log_.front().at_ms + context_->config.lease_ms) log_.pop_front();
   check_liveness(now_ms);
   check_permissions(*client->peer, now_ms);
@@ -341,7 +342,7 @@ void Leases::send(Client& client, messaging::LeaseTable::Request request) {
       std::move(request.command), [self = shared_from_this(), key = request.key](wire::Command&& response) {
         if (response.code != wire::response_code::kSuccess && self->context_->log_limit.admit())
           spdlog::warn("gRPC: cannot renew or release a message of client {:?}: {}", self->member_.id, response.remark);
-        self->table_.on_response(key, response, steady_ms());
+        self->table_.on_response(key, response, net::steady_now_ms());
         while (auto waiter = self->waiting_.extract(key)) waiter.mapped()();
         self->wake();
       });

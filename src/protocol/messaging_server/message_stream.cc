@@ -8,6 +8,7 @@
 
 #include "messaging/client_settings.h"
 #include "messaging/lite.h"
+#include "net/clock.h"
 
 namespace gantry::messaging_server {
 namespace {
@@ -57,7 +58,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
     v2::ReceiveMessageResponse first;
     messaging::set_ok(*first.mutable_status());
     call_->send(first.SerializeAsString());
-    messaging::set_ms(*first.mutable_delivery_timestamp(), unix_ms());  // Python's push consumer fails without it.
+    messaging::set_ms(*first.mutable_delivery_timestamp(), net::unix_now_ms());  // Python's push consumer fails without it.
     call_->send(first.SerializeAsString());
     send_more();
     if (!is_complete_) wait_for_client();

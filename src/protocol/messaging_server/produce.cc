@@ -4,6 +4,7 @@
 #include "messaging/publication.h"
 #include "messaging/strict_limits.h"
 #include "messaging_server/handlers.h"
+#include "net/clock.h"
 #include "wire/codes.h"
 #include "wire/headers/admin.h"
 #include "wire/headers/send.h"
@@ -62,11 +63,11 @@ Outcome<void> send_message(const ClientPtr& client, const CallPtr& call, v2::Sen
   if (!topic) return std::unexpected(topic.error());
   if (client->peer->context().config.is_strict) {
     for (const v2::Message& message : request.messages()) {
-      if (auto valid = messaging::check_strictly(message, unix_ms()); !valid) return valid;
+      if (auto valid = messaging::check_strictly(message, net::unix_now_ms()); !valid) return valid;
     }
   }
   auto publication =
-      messaging::publication_of(request, *topic, client->peer->context().config.body_bytes_max, unix_ms());
+      messaging::publication_of(request, *topic, client->peer->context().config.body_bytes_max, net::unix_now_ms());
   if (!publication) return std::unexpected(publication.error());
   const std::size_t bytes = publication->body.size() + publication->properties.size();  // While it waits for the route.
   if (!client->peer->memory().take(bytes)) return reject(v2::TOO_MANY_REQUESTS, "too many messages are in flight");

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "net/clock.h"
 #include "wire/codes.h"
 #include "wire/headers/group.h"
 
@@ -14,7 +15,7 @@ void Registration::set_subscriptions(const std::string& group, Subscriptions sub
   if (group != group_) other_topics_.clear();
   group_ = group;
   subscriptions_ = std::move(subscriptions);
-  version_ms_ = unix_ms();
+  version_ms_ = net::unix_now_ms();
   send_heartbeat();
 }
 

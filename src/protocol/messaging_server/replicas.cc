@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "messaging_server/client.h"
+#include "net/clock.h"
 #include "queueing/member_id.h"
 #include "wire/bodies/consumer.h"
 #include "wire/codes.h"
@@ -133,7 +134,7 @@ void Replicas::poll(Client& client, const std::string& group, const std::string&
     if (const auto found = self->replicas_.find(id); found != self->replicas_.end()) {
       Replica& polled = found->second;
       polled.is_polling = false;
-      polled.due_ms = sync == self->sync_ ? steady_ms() + self->poll_ms_ : 0;
+      polled.due_ms = sync == self->sync_ ? net::steady_now_ms() + self->poll_ms_ : 0;
       if (report) {
         polled.synced = sync;
         polled.has_calls = report->silent_ms < 2 * self->poll_ms_ && !report->has_left && !report->is_draining;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "net/clock.h"
 #include "net/spawn.h"
 #include "rocketmq/identity.h"
 
@@ -119,7 +120,7 @@ wire::ProcessQueueInfo AssignedQueue::info() const {
 
 asio::awaitable<bool> AssignedQueue::read() {
   auto held = held_;
-  pulled_at_ms_ = unix_now_ms();
+  pulled_at_ms_ = net::unix_now_ms();
   auto answer = co_await shared_->client.pull(queue_, held->next_offset(), subscription_, shared_->config.batch_max,
                                               shared_->config.poll_timeout);
   if (dropped_ || held != held_) co_return true;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/clock.h"
 #include "net/spawn.h"
 #include "queueing/allocation.h"
 #include "queueing/subscription.h"
@@ -64,7 +65,7 @@ class Consumer::Impl final : public std::enable_shared_from_this<Impl>, public A
 
   static std::vector<wire::SubscriptionData> make_subscriptions(const ConsumerConfig& config) {
     std::vector<wire::SubscriptionData> result;
-    const auto now = unix_now_ms();
+    const auto now = net::unix_now_ms();
     result.push_back(queueing::subscribe(config.topic, config.tags, now));
     if (config.mode == ConsumeMode::push) result.push_back(queueing::subscribe(retry_topic(config.group), "*", now));
     return result;
@@ -97,7 +98,7 @@ class Consumer::Impl final : public std::enable_shared_from_this<Impl>, public A
   GroupMember member_;
   std::map<MessageQueue, QueuePtr> assigned_;
   MessageWorkers workers_;
-  const long long started_at_ms_ = unix_now_ms();
+  const long long started_at_ms_ = net::unix_now_ms();
   std::size_t turn_ = 0;  // which queue the next message is taken from
   Wakeup rebalance_wakeup_, commit_wakeup_, stop_wakeup_;
   bool stopped_ = false;

@@ -1,5 +1,6 @@
 #include "rocketmq/controller_client.h"
 
+#include "net/clock.h"
 #include "net/endpoint.h"
 #include "rocketmq/cluster.h"
 #include "wire/codes.h"
@@ -207,9 +208,7 @@ ControllerClient::Awaitable<JoinedBroker> ControllerClient::join(NewBroker broke
                                                broker.register_check_code};
   auto applied = co_await apply_broker_id(apply, address);
   if (!applied) co_return std::unexpected(applied.error());
-  const auto now_ms =
-      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-          .count();
+  const auto now_ms = net::unix_now_ms();
   const wire::RegisterBrokerToControllerRequestHeader registration{broker.cluster_name, broker.broker_name, *id,
                                                                    broker.broker_address, now_ms};
   auto registered = co_await register_broker(registration, address);

@@ -4,6 +4,7 @@
 #include <random>
 #include <utility>
 
+#include "net/clock.h"
 #include "net/spawn.h"
 #include "queueing/subscription.h"
 #include "rocketmq/errors_by_source.h"
@@ -36,7 +37,7 @@ class HeldMessage::Impl : public std::enable_shared_from_this<Impl> {
   Impl(std::shared_ptr<Cluster> cluster, HeldMessageConfig config)
       : cluster_(cluster),
         config_(std::move(config)),
-        subscription_(queueing::subscribe(config_.topic, config_.tags, unix_now_ms())),
+        subscription_(queueing::subscribe(config_.topic, config_.tags, net::unix_now_ms())),
         pops_(cluster, config_.group),
         member_(cluster, errors_,
                 {.group = config_.group,

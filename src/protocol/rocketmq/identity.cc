@@ -7,6 +7,7 @@
 #include <chrono>
 #include <random>
 
+#include "net/clock.h"
 #include "wire/message_id.h"
 
 namespace gantry::rocketmq {
@@ -32,15 +33,10 @@ std::string version_name(std::int32_t version) {
                      (version - kV4_0_0) % 2 == 0 ? "" : "-SNAPSHOT");
 }
 
-long long unix_now_ms() {
-  using namespace std::chrono;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
-}
-
 std::string next_message_id() {
   static const wire::UniqueIdSource source = this_process();
   static std::atomic<std::uint32_t> counter{0};
-  return wire::unique_message_id(source, unix_now_ms(), static_cast<std::uint16_t>(counter++));
+  return wire::unique_message_id(source, net::unix_now_ms(), static_cast<std::uint16_t>(counter++));
 }
 
 std::string make_client_id() {

@@ -17,7 +17,4 @@ std::string make_client_id();
 // Rule: the order of org.apache.rocketmq.common.MQVersion.Version, in which each version follows its snapshot.
 std::string version_name(std::int32_t version);
 
-// Unix time in ms, as the wire's time stamps want it.
-long long unix_now_ms();
-
 }  // namespace gantry::rocketmq

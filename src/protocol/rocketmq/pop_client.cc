@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "net/clock.h"
 #include "rocketmq/identity.h"
 #include "rocketmq/received.h"
 #include "wire/codes.h"
@@ -77,12 +78,11 @@ void fill_receipts(const wire::PopMessageResponseHeader& header, const std::stri
 }
 
 asio::awaitable<Result<wire::Command>> PopClient::send_pop(queueing::TimedPop pop, std::chrono::milliseconds timeout) {
-  const auto now_ms = [] { return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1); };
   const wire::Command failure = wire::make_response(pop.request, rc::kSystemError);
   for (;;) {
-    wire::Command request = clocks_.next_attempt(pop, now_ms());
+    wire::Command request = clocks_.next_attempt(pop, net::steady_now_ms());
     auto response = co_await cluster_->call(pop.broker, std::move(request), timeout);
-    if (!clocks_.on_response(pop, response ? *response : failure, now_ms())) co_return response;
+    if (!clocks_.on_response(pop, response ? *response : failure, net::steady_now_ms())) co_return response;
   }
 }
 

@@ -3,6 +3,7 @@
 #include <deque>
 #include <utility>
 
+#include "net/clock.h"
 #include "net/spawn.h"
 #include "queueing/subscription.h"
 #include "rocketmq/errors_by_source.h"
@@ -34,7 +35,7 @@ class PopConsumer::Impl : public std::enable_shared_from_this<Impl> {
         config_(std::move(config)),
         acknowledged_(std::move(acknowledged)),
         unacknowledged_(std::move(unacknowledged)),
-        subscription_(queueing::subscribe(config_.topic, config_.tags, unix_now_ms())),
+        subscription_(queueing::subscribe(config_.topic, config_.tags, net::unix_now_ms())),
         pops_(cluster, config_.group),
         member_(cluster, errors_,
                 {.group = config_.group,

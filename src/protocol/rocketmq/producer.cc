@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <random>
 
+#include "net/clock.h"
 #include "rocketmq/identity.h"
 #include "wire/batch.h"
 #include "wire/bodies/topic.h"
@@ -133,7 +134,7 @@ asio::awaitable<Result<SendReceipt>> Producer::deliver(Encoded encoded) {
     header.default_topic = config_.default_topic;
     header.default_topic_queue_nums = config_.default_topic_queues;
     header.queue_id = queue.queue_id;
-    header.born_timestamp_ms = unix_now_ms();
+    header.born_timestamp_ms = net::unix_now_ms();
     header.properties = encoded.properties;
     header.reconsume_times = 0;
     header.unit_mode = false;

@@ -13,6 +13,7 @@
 #include "controller/membership/backup.h"
 #include "controller/storage/directory_lock.h"
 #include "controller/membership/recovery.h"
+#include "net/clock.h"
 #include "net/endpoint.h"
 #include "rocketmq/cluster.h"
 #include "rocketmq/identity.h"
@@ -68,7 +69,7 @@ Result<void> nobody_answers(const raft::Members& members, const ConnectionOption
 
 int found_group(controller::Survivor survivor, const RecoverOptions& options) {
   if (auto alone = nobody_answers(survivor.members, options.connection); !alone) return report(alone.error());
-  auto raised = controller::as_unconfirmed(survivor.state, rocketmq::unix_now_ms());
+  auto raised = controller::as_unconfirmed(survivor.state, net::unix_now_ms());
   if (!raised) return report(raised.error());
   survivor.state = std::move(*raised);
 

@@ -12,6 +12,7 @@
 #include "cli/whole_sets.h"
 #include "doctor/stranded_retries.h"
 #include "lag/disabled_groups.h"
+#include "net/clock.h"
 #include "queueing/client_id.h"
 #include "queueing/lite_topics.h"
 #include "rocketmq/admin.h"
@@ -254,7 +255,7 @@ asio::awaitable<bool> has_copied_reset(AdminQueries& admin, std::string group, c
 }
 
 asio::awaitable<int> reset_group(const GroupOptions& options, ClusterPtr cluster) {
-  auto time = parse_time(options.to, rocketmq::unix_now_ms());
+  auto time = parse_time(options.to, net::unix_now_ms());
   if (!time) co_return report(in_context("--to", time.error()));
   AdminQueries admin(cluster);
   if (const bool is_lite = co_await is_lite_group(admin, options); is_lite) {

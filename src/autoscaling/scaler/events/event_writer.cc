@@ -5,6 +5,7 @@
 #include <boost/asio/ip/host_name.hpp>
 
 #include "http/percent_encoding.h"
+#include "net/clock.h"
 #include "prometheus/text_writer.h"
 #include "rocketmq/identity.h"
 #include "scaler/events/redaction.h"
@@ -28,7 +29,7 @@ void EventWriter::start(const std::shared_ptr<ScaledObjects>& objects, ReplicaWa
         record, [&](const std::string& text) { return redact(text, secrets_of(ref.metadata, self->credentials_)); });
   });
   replicas.on_resize([self = shared_from_this(), objects](const Resize& resize) {
-    const std::int64_t now_ms = rocketmq::unix_now_ms();
+    const std::int64_t now_ms = net::unix_now_ms();
     if (auto found = resize_event(resize, *objects, now_ms))
       self->queue_.push(std::move(found->event), now_ms + found->delay_ms);
   });
@@ -40,7 +41,7 @@ void EventWriter::stop() { scope_.cancel(); }
 boost::asio::awaitable<void> EventWriter::run(ReplicaWatch& replicas) {
   auto pause = kPauseMin;
   while (!scope_.is_cancelled()) {
-    const std::int64_t now_ms = rocketmq::unix_now_ms();
+    const std::int64_t now_ms = net::unix_now_ms();
     for (ObjectEvent& event : health_.take_due(replicas.now(), now_ms)) queue_.push(std::move(event), now_ms);
     for (ObjectEvent& event : delays_.take_due(replicas.now(), now_ms)) queue_.push(std::move(event), now_ms);
     bool responsive = true;
@@ -71,7 +72,7 @@ boost::asio::awaitable<bool> EventWriter::write(ObjectEvent event) {
     co_return true;
   }
   ++retried_;
-  queue_.push(std::move(event), rocketmq::unix_now_ms());
+  queue_.push(std::move(event), net::unix_now_ms());
   co_return false;
 }
 

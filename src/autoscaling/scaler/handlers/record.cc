@@ -1,6 +1,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/escape.h"
+#include "net/clock.h"
 #include "rocketmq/identity.h"
 #include "scaler/handlers/handlers.h"
 
@@ -8,7 +9,7 @@ namespace gantry::scaler {
 
 void record(Questions& questions, const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
             const Result<triggers::TriggerRead>* read, const std::string& error) {
-  const auto change = questions.objects->record(ref, trigger, read, error, rocketmq::unix_now_ms());
+  const auto change = questions.objects->record(ref, trigger, read, error, net::unix_now_ms());
   if (change == ScaledObjects::Change::none) return;
   const bool is_notice = change == ScaledObjects::Change::notice;
   const auto left_out = (is_notice ? questions.notice_log_limit : questions.log_limit).admit();

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "base/json_members.h"
+#include "net/clock.h"
 #include "triggers/member_reports.h"
 
 namespace gantry::scaler {
@@ -10,10 +11,6 @@ namespace {
 
 constexpr std::int64_t kObserveIntervalMaxMs = 5'000;
 constexpr double kMeterTargetSeconds = 60;
-
-std::int64_t observer_clock_ms() {
-  return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-}
 
 // A delay target's status says how it is resizing the real workload, which it does not do here.
 void drop_resizing(scaling::TriggerReading& reading) {
@@ -53,8 +50,8 @@ boost::asio::awaitable<void> Observer::poll() {
     record(*questions_, {object.name, object.namespace_, {}, true}, nullptr, nullptr, observed_.error);
     co_return;
   }
-  if (scale_ && observer_clock_ms() >= next_scale_read_ms_) {
-    next_scale_read_ms_ = observer_clock_ms() + observed_.policy.policy.spec.hpa_sync_period_ms;
+  if (scale_ && net::steady_now_ms() >= next_scale_read_ms_) {
+    next_scale_read_ms_ = net::steady_now_ms() + observed_.policy.policy.spec.hpa_sync_period_ms;
     real_ = co_await scale_->read();
   }
   Prediction::Round round;
@@ -63,7 +60,7 @@ boost::asio::awaitable<void> Observer::poll() {
     Prediction::Round::Trigger trigger = co_await read_trigger(i);
     round.triggers.push_back(std::move(trigger));
   }
-  round.at_ms = observer_clock_ms();
+  round.at_ms = net::steady_now_ms();
   prediction_.add(round);
   publish();
 }
@@ -95,7 +92,7 @@ Prediction::Round::Trigger Observer::measure(std::size_t index, const triggers::
   Prediction::Round::Trigger result{.reading = read.value};
   if (!observed_.policy.triggers[index].measures_lag || read.value.metrics.empty()) return result;
   Meter& meter = meters_[index];
-  result.offsets = meter.sampler.sample(read.readings, info.shared_queues, observer_clock_ms());
+  result.offsets = meter.sampler.sample(read.readings, info.shared_queues, net::steady_now_ms());
   if (!result.offsets) return result;
   result.offsets->reports = triggers::member_reports(read.readings, *result.offsets);
   scaling::TriggerReading measured = read.value;

@@ -8,6 +8,7 @@
 #include "base/json_members.h"
 #include "base/json_text.h"
 #include "http/percent_encoding.h"
+#include "net/clock.h"
 #include "rocketmq/identity.h"
 
 namespace gantry::scaler {
@@ -84,7 +85,7 @@ void StateStore::load(const boost::json::object& config_map) {
   if (const boost::json::object* data = object_in(config_map, "data")) {
     for (const auto& entry : *data) stored.emplace(entry.key(), text_in(*data, entry.key()));
   }
-  const auto ignored = records_->load(std::move(stored), rocketmq::unix_now_ms());
+  const auto ignored = records_->load(std::move(stored), net::unix_now_ms());
   if (ignored.empty() || !read_log_limit_.admit()) return;
   spdlog::warn("scaler: ConfigMap {}/{}: {}{}", where_.namespace_name, where_.name, ignored.front(),
                ignored.size() > 1 ? fmt::format(" (and {} more)", ignored.size() - 1) : "");
@@ -100,7 +101,7 @@ boost::asio::awaitable<void> StateStore::run() {
 }
 
 boost::asio::awaitable<bool> StateStore::save() {
-  const triggers::GuardRecords::Changes changes = records_->unsaved(rocketmq::unix_now_ms());
+  const triggers::GuardRecords::Changes changes = records_->unsaved(net::unix_now_ms());
   if (changes.empty()) co_return true;
   std::string path = fmt::format("{}/{}", config_maps_path(where_), http::percent_encode(where_.name));
   std::string patch = merge_patch_of(changes);

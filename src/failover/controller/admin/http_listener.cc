@@ -9,6 +9,7 @@
 #include "controller/admin/page_json.h"
 #include "http/metrics_response.h"
 #include "http/server_thread.h"
+#include "net/clock.h"
 #include "net/io_thread.h"
 #include "web_assets.h"
 
@@ -22,11 +23,6 @@ namespace {
 
 constexpr std::size_t kSetsATurn = 200;                  // of the service's thread: a third of a millisecond
 constexpr std::chrono::milliseconds kSetsMaxAge{1'000};  // for the page, which asks every 2 s
-
-std::int64_t unix_now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
 
 http::Response stopped() { return http::error(503, "this controller is stopping"); }
 
@@ -128,7 +124,7 @@ class HttpListener::Impl {
     const Sets all = co_await all_sets();
     const auto node = co_await ask_node();
     if (!node) co_return stopped();
-    co_return http::json(node_json(*node, *all, unix_now_ms()));
+    co_return http::json(node_json(*node, *all, net::unix_now_ms()));
   }
 
   awaitable<http::Response> sets(http::Request request) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "controller/raft_log/relaxed_counter.h"
+#include "net/clock.h"
 #include "prometheus/histogram.h"
 #include "raft/group.h"
 
@@ -30,9 +31,7 @@ struct RaftGauges {
 
  private:
   static std::uint64_t now_ms() {
-    return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
-            .count());
+    return static_cast<std::uint64_t>(net::steady_now_ms());
   }
 };
 

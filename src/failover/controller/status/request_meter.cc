@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "net/clock.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {
@@ -10,15 +11,10 @@ namespace {
 
 constexpr std::int64_t kNotTimed = -1;
 
-std::int64_t clock_us() {
-  return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
-
 }  // namespace
 
 void RequestMeter::begin(remoting::Request& request, std::uint32_t kind, bool timed) {
-  request.reply.observe(*this, kind, timed ? clock_us() : kNotTimed);
+  request.reply.observe(*this, kind, timed ? net::steady_now_us() : kNotTimed);
 }
 
 void RequestMeter::count_success(std::uint32_t kind) { answered(kind, kNotTimed, wire::response_code::kSuccess); }
@@ -26,7 +22,7 @@ void RequestMeter::count_success(std::uint32_t kind) { answered(kind, kNotTimed,
 void RequestMeter::answered(std::uint32_t kind, std::int64_t since_us, std::int32_t code) {
   Kind& counts = kinds_[kind];
   ++counts.ended[static_cast<std::size_t>(ending_of(code))];
-  if (since_us != kNotTimed) counts.latency.record(clock_us() - since_us);
+  if (since_us != kNotTimed) counts.latency.record(net::steady_now_us() - since_us);
 }
 
 RequestMeter::Ending RequestMeter::ending_of(std::int32_t code) {

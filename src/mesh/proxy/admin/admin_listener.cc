@@ -7,6 +7,7 @@
 #include "base/parse_number.h"
 #include "http/metrics_response.h"
 #include "http/server_thread.h"
+#include "net/clock.h"
 #include "proxy/admin/admin_json.h"
 #include "proxy/admin/page_json.h"
 #include "proxy/admin/recent_views.h"
@@ -122,7 +123,7 @@ class AdminListener::Impl {
     for (const web::Asset& asset : web::page("proxy")) assets.push_back({asset.path, asset.text()});
     server.assets(assets);
     show_recent(server, "/api/proxy", [](const RecentViews::Span& seen, const http::Request&) {
-      return http::json(proxy_json(seen, rocketmq::unix_now_ms()));
+      return http::json(proxy_json(seen, net::unix_now_ms()));
     });
     show_recent(server, "/api/topics", [](const RecentViews::Span& seen, const http::Request& request) {
       const auto query = parse_topic_query(request.query);
@@ -155,7 +156,7 @@ class AdminListener::Impl {
   }
   awaitable<void> look() {
     auto view = co_await http_.questions().ask<ProxyView>(sources_.view);
-    const std::int64_t now = steady_now_ms();
+    const std::int64_t now = net::steady_now_ms();
     if (view && now > looked_at_ms_) recent_.add(looked_at_ms_ = now, std::move(*view));
   }
 

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/parse_number.h"
+#include "net/clock.h"
 #include "pull_via_pop/broker_version.h"
 #include "pull_via_pop/switch_status.h"
 #include "queueing/client_id.h"
@@ -206,7 +207,7 @@ class GroupSwitch {
     if (!stored) co_return std::unexpected(stored.error());
     if (stored->encode() > record_.encode())
       co_return fail(Errc::unavailable, "another command is switching group {}; wait until it ends", group_);
-    record_ = {std::max<std::int64_t>(rocketmq::unix_now_ms(), record_.written_ms + 1), mode, phase};
+    record_ = {std::max<std::int64_t>(net::unix_now_ms(), record_.written_ms + 1), mode, phase};
     written_at_ = Clock::now();
     std::vector<Async<wire::Command>> requests;
     for (const auto& [name, address] : masters_) {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "proxy/protocol/clock.h"
+#include "net/clock.h"
 #include "proxy/protocol/request_table.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/wakeup.h"
@@ -99,14 +99,14 @@ asio::awaitable<Result<wire::Command>> NameServerDiscovery::query_until(wire::Co
                    source());
   const std::string key = cache_key(request);
   if (directory_->is_silent()) {
-    if (const std::string* cached = responses_.use(key, steady_now_ms())) co_return cached_response(*cached);
+    if (const std::string* cached = responses_.use(key, net::steady_now_ms())) co_return cached_response(*cached);
     if (directory_->is_away()) co_return fail(Errc::unavailable, "name server {} gives no answers", source());
   }
 
   auto response = co_await name_servers_->ask_name_server(std::move(request), deadline);
   const bool exists = response && response->code == rc::kSuccess;
   const bool is_absent = response && response->code == rc::kTopicNotExist;
-  if (const std::string* cached = responses_.use(key, steady_now_ms())) {
+  if (const std::string* cached = responses_.use(key, net::steady_now_ms())) {
     if (exists && *cached == response->body) co_return response;
     std::string previous = *cached;
     if (!exists && !is_absent) co_return cached_response(std::move(previous));
@@ -114,7 +114,7 @@ asio::awaitable<Result<wire::Command>> NameServerDiscovery::query_until(wire::Co
     if (is_incomplete) co_return cached_response(std::move(previous));
   }
   if (is_absent) responses_.erase(key);
-  if (exists && !key.empty()) responses_.insert(key, steady_now_ms()) = response->body;
+  if (exists && !key.empty()) responses_.insert(key, net::steady_now_ms()) = response->body;
   co_return response;
 }
 
@@ -167,7 +167,7 @@ asio::awaitable<Result<rocketmq::Route>> NameServerDiscovery::fetch_route(std::s
   }
   if (response->code != rc::kSuccess) co_return std::unexpected(rocketmq::error_of_name_server(*response, source()));
   auto decoded = rocketmq::decode_route(topic, response->body);
-  if (decoded) routes_.insert(topic, steady_now_ms()) = {*decoded, now, directory_->version()};
+  if (decoded) routes_.insert(topic, net::steady_now_ms()) = {*decoded, now, directory_->version()};
   co_return decoded;
 }
 

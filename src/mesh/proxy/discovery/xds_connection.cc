@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/json_text.h"
-#include "proxy/protocol/clock.h"
+#include "net/clock.h"
 
 namespace gantry::proxy {
 
@@ -33,7 +33,7 @@ XdsConnection::XdsConnection(boost::asio::io_context& io, rpc::ClientConfig conf
       watch_alarm_(io, [this] { watch_stream(); }) {}
 
 void XdsConnection::start() {
-  status_.changed_ms = steady_now_ms();
+  status_.changed_ms = net::steady_now_ms();
   select(fixed_protocol_.value_or(xds_client::Protocol::delta));
   client_.start();
 }
@@ -101,7 +101,7 @@ void XdsConnection::mark_connected() {
   if (std::exchange(status_.connected, true)) return;
   status_.server = net::to_string(client_.server());
   status_.error.clear();
-  status_.changed_ms = steady_now_ms();
+  status_.changed_ms = net::steady_now_ms();
   ++status_.connections;
   spdlog::info("proxy: connected to control plane {} ({})", status_.server, xds_client::to_string(status_.protocol));
   events_.on_status();
@@ -131,7 +131,7 @@ void XdsConnection::on_close(const rpc::Status& status) {
   }
   if (std::exchange(is_trying_next_server_, false)) return;
   const bool was_connected = std::exchange(status_.connected, false);
-  if (was_connected) status_.changed_ms = steady_now_ms();
+  if (was_connected) status_.changed_ms = net::steady_now_ms();
   status_.error = status.message;
   if (was_connected || failure_log_.admit())
     spdlog::warn("proxy: control plane unavailable: {}; retrying, and using the cached routes", status.message);

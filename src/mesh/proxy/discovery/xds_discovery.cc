@@ -5,8 +5,8 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "net/clock.h"
 #include "proxy/discovery/xds_responses.h"
-#include "proxy/protocol/clock.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -103,9 +103,9 @@ void XdsDiscovery::refresh(Done done) {
 // Gantry's control plane takes a repeated subscription to the list of brokers as a request to look for new masters.
 void XdsDiscovery::seek_masters() {
   constexpr std::int64_t kSeekIntervalMs = 90;
-  if (stopped_ || !cache_.has_broker_list() || steady_now_ms() < next_seek_ms_) return;
+  if (stopped_ || !cache_.has_broker_list() || net::steady_now_ms() < next_seek_ms_) return;
   if (session_.protocol() != xds_client::Protocol::delta || !session_.server_reports_missing()) return;
-  next_seek_ms_ = steady_now_ms() + kSeekIntervalMs;
+  next_seek_ms_ = net::steady_now_ms() + kSeekIntervalMs;
   session_.request_again(xds::Type::endpoints, std::string(xds::kAllBrokersCluster));
   connection_.flush_soon();
 }
@@ -125,7 +125,7 @@ void XdsDiscovery::load(std::string topic, const wire::Command& request, Loaded 
 
 void XdsDiscovery::fetch(const std::string& name, std::size_t request_bytes, Loaded done) {
   if (stopped_) return done(fail(Errc::cancelled, "the proxy is stopping"));
-  const auto topic = cache_.fetch(name, steady_now_ms());
+  const auto topic = cache_.fetch(name, net::steady_now_ms());
   if (!topic && topic.error().code == Errc::not_found) return done({});
   if (!topic) return done(std::unexpected(topic.error()));
   if (!(*topic)->deadline_ms) return done(outcome_of(name));
@@ -207,12 +207,12 @@ std::shared_ptr<const routing::Route> XdsDiscovery::rule_for(const routing::Requ
 }
 
 void XdsDiscovery::on_open() {
-  cache_.retry_unavailable(steady_now_ms());
+  cache_.retry_unavailable(net::steady_now_ms());
   arm_fetch_alarm();
 }
 
 void XdsDiscovery::on_update(const xds_client::Update& update) {
-  const std::vector<std::string> fetched = cache_.apply(update, steady_now_ms());
+  const std::vector<std::string> fetched = cache_.apply(update, net::steady_now_ms());
   if (cache_.has_broker_list() || !brokers().empty()) finish_startup();
   notify_();
   resume(fetched);
@@ -231,11 +231,11 @@ void XdsDiscovery::finish_startup() {
 
 void XdsDiscovery::arm_fetch_alarm() {
   if (const auto deadline_ms = cache_.next_deadline_ms())
-    fetch_alarm_.ring_after(std::chrono::milliseconds(*deadline_ms - steady_now_ms()));
+    fetch_alarm_.ring_after(std::chrono::milliseconds(*deadline_ms - net::steady_now_ms()));
 }
 
 void XdsDiscovery::expire_fetches() {
-  const std::vector<std::string> expired = cache_.expire_fetches(steady_now_ms());
+  const std::vector<std::string> expired = cache_.expire_fetches(net::steady_now_ms());
   fetch_timeouts_ += expired.size();
   arm_fetch_alarm();
   resume(expired);
@@ -243,14 +243,14 @@ void XdsDiscovery::expire_fetches() {
 
 void XdsDiscovery::sweep() {
   sweep_alarm_.ring_after(kXdsSweepInterval);
-  cache_.sweep(steady_now_ms());
+  cache_.sweep(net::steady_now_ms());
   connection_.flush_soon();
   notify_();
 }
 
 XdsView XdsDiscovery::view() const {
   XdsView view = xds_view_of(session_, cache_);
-  view.now_ms = steady_now_ms();
+  view.now_ms = net::steady_now_ms();
   view.servers = config_.servers;
   view.node_id = config_.node_id;
   view.connection = connection_.status();

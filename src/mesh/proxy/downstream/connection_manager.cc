@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "net/clock.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/responses.h"
 #include "wire/codes.h"
@@ -41,7 +42,7 @@ void ConnectionManager::serve(remoting::Server& server, std::string broker) {
 void ConnectionManager::on_request(remoting::Request&& received, const std::string& port_broker) {
   ClientConnection& connection = connection_of(received.from);
   ActiveRequest request{std::move(received), connection.session};
-  request.received_us = Traffic::clock_us();
+  request.received_us = net::steady_now_us();
   request.is_on_broker_port = !port_broker.empty();
 
   Result<void> accepted = check_body(request.command);
@@ -72,7 +73,7 @@ ConnectionManager::ClientConnection& ConnectionManager::connection_of(const std:
 }
 
 Result<void> ConnectionManager::check_rate(ClientConnection& connection, const ActiveRequest& request) {
-  if (is_always_taken(request.command.code) || connection.rate.admits(steady_now_ms(), requests_per_s_max_)) return {};
+  if (is_always_taken(request.command.code) || connection.rate.admits(net::steady_now_ms(), requests_per_s_max_)) return {};
   if (request.command.is_oneway()) return {};  // The client would not know that it has to retry.
   ++counters_.rate_limited;
   if (rate_log_.admit())

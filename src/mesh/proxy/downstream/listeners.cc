@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/clock.h"
 #include "net/endpoint.h"
-#include "proxy/protocol/clock.h"
 
 namespace gantry::proxy {
 
@@ -89,7 +89,7 @@ void Listeners::assign_port(std::string_view broker) {
   reopen_port(broker);
   if (!config_.broker_port_range || !is_accepting_ || broker.empty() || config_.broker_ports.contains(broker)) return;
   const std::uint16_t port = port_of_broker(broker, *config_.broker_port_range);
-  const auto [rivals, retired] = claims_.claim(port, broker, steady_now_ms());
+  const auto [rivals, retired] = claims_.claim(port, broker, net::steady_now_ms());
   for (const std::string& former : retired) retire(former);
   const std::string name(broker);
   if (!rivals.empty()) {
@@ -113,7 +113,7 @@ void Listeners::assign_port(std::string_view broker) {
 }
 
 void Listeners::assign_ports(const PortClaims::Names& all_brokers) {
-  claims_.on_brokers(all_brokers, steady_now_ms());
+  claims_.on_brokers(all_brokers, net::steady_now_ms());
   for (const std::string& broker : all_brokers) assign_port(broker);
 }
 

@@ -26,7 +26,7 @@ struct ActiveRequest : remoting::Request {
   std::shared_ptr<std::string> chosen_broker;
   // The brokers that do not have the client's user. The router avoids them. Null if there are none.
   std::shared_ptr<const std::set<std::string, std::less<>>> barred_brokers;
-  std::int64_t received_us = 0;    // On Traffic::clock_us().
+  std::int64_t received_us = 0;    // On net::steady_now_us().
   bool is_on_broker_port = false;  // Arrived on a port dedicated to one broker.
   bool is_recorded = false;        // Already counted in the metrics and the access log.
   bool is_internal = false;        // Issued by a filter, not by the client.

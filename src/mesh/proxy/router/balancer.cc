@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/parse_number.h"
-#include "proxy/protocol/clock.h"
+#include "net/clock.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/request_table.h"
 #include "proxy/protocol/responses.h"
@@ -158,7 +158,7 @@ void Balancer::find_queues(const SendingPtr& sending) {
 Balancer::QueuesPtr Balancer::queues_of(const RoutePtr& route, const std::string& topic) {
   // not by its name: one that was changed may count beside what it was
   const std::string key = fmt::format("{} {}", fmt::ptr(route.get()), topic);
-  QueuesPtr& queues = queues_.insert(key, steady_now_ms());
+  QueuesPtr& queues = queues_.insert(key, net::steady_now_ms());
   if (!queues) queues = std::make_shared<Queues>(Queues{.route = route});
   return queues;
 }
@@ -204,7 +204,7 @@ std::optional<std::string> Balancer::next_broker(Sending& sending) {
   std::vector<routing::BrokerLoad> loads;
   std::vector<std::size_t> leads_to;                           // of each broker, the place of its destination
   std::vector<std::uint32_t> weights(destinations.size(), 0);  // 0: nobody is there to take it
-  const std::int64_t now = steady_now_ms();
+  const std::int64_t now = net::steady_now_ms();
   for (const routing::Queues& queues : sending.queues->brokers) {
     const std::string* address = context_.clusters.master(name_of(queues));
     const bool tried = std::ranges::find(sending.tried, name_of(queues)) != sending.tried.end();

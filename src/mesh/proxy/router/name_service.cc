@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "net/clock.h"
 #include "proxy/discovery/broker_directory.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
@@ -49,10 +50,10 @@ asio::awaitable<std::string> NameService::keep_fifo_queues(std::string key, std:
     co_await refreshed->wait(kDiscoveryTimeout);
   }
   if (std::ranges::none_of(lost, is_restarting)) {
-    fifo_layouts_.remember(key, *route, steady_now_ms());
+    fifo_layouts_.remember(key, *route, net::steady_now_ms());
     co_return body;
   }
-  route->order_topic_conf = fifo_layouts_.order_configuration(key, steady_now_ms());
+  route->order_topic_conf = fifo_layouts_.order_configuration(key, net::steady_now_ms());
   co_return wire::encode_body(*route);
 }
 
@@ -216,7 +217,7 @@ asio::awaitable<Result<Explanation>> NameService::explain(std::string topic, std
   }
   const auto found = rules_.find(as_if);
   if (code == routing::kSends && found.get() != next) {
-    const std::chrono::milliseconds left(rules_.configured().left_ms(as_if, steady_now_ms()));
+    const std::chrono::milliseconds left(rules_.configured().left_ms(as_if, net::steady_now_ms()));
     explanation.changes_in = std::chrono::ceil<std::chrono::seconds>(left);
   }
   routing::Route route;  // without one: all clusters, as they are

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "net/clock.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/upstream/upstream_session.h"
 
@@ -10,14 +11,14 @@ namespace gantry::proxy {
 void RouteRules::use(routing::RouteTable table) {
   std::vector<std::string> names;
   for (const ClusterPtr& cluster : clusters_.all()) names.push_back(cluster->name);
-  configured_.use(std::move(table), names, steady_now_ms());
+  configured_.use(std::move(table), names, net::steady_now_ms());
 }
 
-bool RouteRules::empty() const { return clusters_.on_demand() == nullptr && configured_.none(steady_now_ms()); }
+bool RouteRules::empty() const { return clusters_.on_demand() == nullptr && configured_.none(net::steady_now_ms()); }
 
 RouteRules::RoutePtr RouteRules::find(const routing::Request& request) const {
   if (const OnDemandTopics* topics = clusters_.on_demand()) return topics->rule_for(request);
-  const std::int64_t now_ms = steady_now_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   if (configured_.none(now_ms)) return nullptr;
   return configured_.find(request, now_ms,
                           [&](const routing::Route& route) { return has_writable_broker(route, request.topic); });

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/clock.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/router/fan_out.h"
@@ -86,7 +87,7 @@ void TopicRouter::to_only_broker_of(const std::string& topic, const std::vector<
   }
   const BrokerAt& broker = brokers.front();
   if (broker.address.empty()) return request.reply.fail(no_broker_available(topic));
-  if (reads && !sole_brokers_.is_settled(topic, broker.name, steady_now_ms()))
+  if (reads && !sole_brokers_.is_settled(topic, broker.name, net::steady_now_ms()))
     return request.reply.send(
         rc::kServiceNotAvailable,
         fmt::format("topic {} has just moved to broker {}, and this request may be for the previous one: retry in {} s",

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/json_text.h"
+#include "net/clock.h"
 #include "proxy/telemetry/text_or_null.h"
 #include "proxy/telemetry/traffic.h"
 #include "proxy/protocol/request_table.h"
@@ -92,7 +93,7 @@ void AccessLog::answered(std::uint32_t place, std::int64_t since_us, std::int32_
   const Entry entry = std::exchange(entries_[place], {});
   free_.push_back(place);
   if (entry.next != nullptr) entry.next->answered(entry.next_kind, since_us, code);
-  write(entry, code, Traffic::clock_us() - since_us, {});
+  write(entry, code, net::steady_now_us() - since_us, {});
 }
 
 void AccessLog::denied(const Denial& denial, const Error& error) {

@@ -3,16 +3,12 @@
 #include <algorithm>
 #include <chrono>
 
+#include "net/clock.h"
 #include "proxy/protocol/request_table.h"
 #include "proxy/protocol/responses.h"
 #include "wire/code_names.h"
 
 namespace gantry::proxy {
-
-std::int64_t Traffic::clock_us() {
-  return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
 
 std::uint32_t Traffic::place_of(std::int32_t code, std::string_view topic, std::string_view cluster,
                                 std::int64_t now_us) {
@@ -73,7 +69,7 @@ void Traffic::answered(std::uint32_t series, std::int64_t since_us, std::int32_t
   Series& counts = series_[series];
   if (is_failure(code)) counts.last_failure = code;
   ++(is_failure(code) ? counts.failed : counts.succeeded);
-  counts.latency.record(clock_us() - since_us);
+  counts.latency.record(net::steady_now_us() - since_us);
 }
 
 }  // namespace gantry::proxy

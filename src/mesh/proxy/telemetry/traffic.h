@@ -36,7 +36,6 @@ class Traffic final : public remoting::ReplyObserver {
   static constexpr std::int64_t kIdleUs = 15 * 60'000'000LL;
   static constexpr std::string_view kRetired = "(retired)";
 
-  static std::int64_t clock_us();  // by which latencies are measured
   // It came when Reply::came_at says, by that clock.
   void begin(remoting::Request& request, std::string_view topic, std::string_view cluster);
   void answered(std::uint32_t series, std::int64_t since_us, std::int32_t code) override;

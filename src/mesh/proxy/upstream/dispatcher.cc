@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/parse_number.h"
+#include "net/clock.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/responses.h"
 #include "queueing/topic_names.h"
@@ -102,7 +103,7 @@ void Dispatcher::send(const std::string& address, const std::shared_ptr<Upstream
 Dispatcher::Admission Dispatcher::admit(const std::string& address, const wire::Command& message) {
   Endpoint& endpoint = pool_.endpoints.at(address);
   if (endpoint.is_suspect && !endpoint.health.is_ejected()) return Admission::verify;
-  const std::int64_t now_ms = steady_now_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   const bool sends_stall = endpoint.storing.refuses(now_ms);
   const bool hangs = endpoint.health.refuses(now_ms) && !endpoint.refuses_connections;
   if (!sends_stall && !hangs) return Admission::send;
@@ -112,7 +113,7 @@ Dispatcher::Admission Dispatcher::admit(const std::string& address, const wire::
 }
 
 bool Dispatcher::has_healthy_alternative(std::string_view topic, std::string_view address) const {
-  const std::int64_t now_ms = steady_now_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   return pool_.clusters.any_broker_of(topic, [&](const Cluster&, const wire::BrokerData& broker) {
     const std::string* other = broker_address(broker, false);
     return other != nullptr && *other != address && !pool_.endpoints.gives_no_answers(*other, true, now_ms);

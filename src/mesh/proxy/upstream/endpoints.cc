@@ -3,18 +3,20 @@
 #include <chrono>
 #include <utility>
 
+#include "net/clock.h"
+
 namespace gantry::proxy {
 
 std::string no_answers(std::string_view address) { return fmt::format("broker {} gives no answers", address); }
 
 Result<void> Endpoint::may_be_asked() {
-  if (!health.refuses(steady_now_ms())) return {};
+  if (!health.refuses(net::steady_now_ms())) return {};
   ++refused;
   return std::unexpected(Error{Errc::unavailable, no_answers(address_)});
 }
 
 void Endpoint::connected() {
-  if (connections++ == 0) connected_ms_ = steady_now_ms();
+  if (connections++ == 0) connected_ms_ = net::steady_now_ms();
 }
 
 Result<void> Endpoint::begin(const Load& load, std::size_t of_client) {
@@ -38,7 +40,7 @@ Result<void> Endpoint::begin(const Load& load, std::size_t of_client) {
     ++active;
     ++all_.under_way_;
     active_bytes += load.bytes;
-    const std::int64_t now = steady_now_ms();
+    const std::int64_t now = net::steady_now_ms();
     health.began(now);
     if (load.stores) storing.began(now);
   }
@@ -47,7 +49,7 @@ Result<void> Endpoint::begin(const Load& load, std::size_t of_client) {
 
 void Endpoint::end(const Load& load, Outcome outcome) {
   if (outcome == Outcome::unanswered) ++failures;
-  const std::int64_t now = steady_now_ms();
+  const std::int64_t now = net::steady_now_ms();
   if (outcome == Outcome::answered) responded_ms = now;
   if (load.waits) {
     --waiting;

@@ -11,7 +11,6 @@
 
 #include "base/error.h"
 #include "proxy/config/sections.h"
-#include "proxy/protocol/clock.h"
 #include "routing/endpoint_health.h"
 #include "routing/storing_health.h"
 

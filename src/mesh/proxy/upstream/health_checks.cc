@@ -6,6 +6,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "net/clock.h"
 #include "net/endpoint.h"
 #include "net/resolver.h"
 #include "proxy/protocol/probe.h"
@@ -34,7 +35,7 @@ void HealthChecks::start() {
 
 void HealthChecks::look() {
   start();
-  const std::int64_t now = steady_now_ms();
+  const std::int64_t now = net::steady_now_ms();
   for (const std::string& address : endpoints_.hanging(now)) {
     if (endpoints_.at(address).health.is_ejected()) continue;  // nobody waits for it
     if (hanging_log_.admit())
@@ -46,7 +47,7 @@ void HealthChecks::look() {
     endpoints_.at(address).health.probe_begun();
     send_probe(address, [this, address](Verdict verdict) {
       Endpoint& endpoint = endpoints_.at(address);
-      if (verdict == Verdict::unknown) return endpoint.health.probe_abandoned(steady_now_ms());
+      if (verdict == Verdict::unknown) return endpoint.health.probe_abandoned(net::steady_now_ms());
       endpoint.refuses_connections = verdict == Verdict::refuses || verdict == Verdict::closes;
       probed(address, verdict == Verdict::responds);
     });
@@ -87,13 +88,13 @@ boost::asio::awaitable<void> HealthChecks::resolve_and_probe(std::string address
 // A new connection is closed without a response by a proxy whose broker is dead, and by a broker at its connection
 // limit. Only the latter still responds on its older connections.
 void HealthChecks::probe_new_connection(const std::string& address, std::function<void(Verdict)> done) {
-  const std::int64_t expires_ms = steady_now_ms() + kHealthProbeTimeout.count();
+  const std::int64_t expires_ms = net::steady_now_ms() + kHealthProbeTimeout.count();
   auto on_result = [this, address, expires_ms, done = std::move(done)](Result<wire::Command>&& result) {
     if (result) return done(Verdict::responds);
     const Errc error = result.error().code;
     if (error == Errc::resource_exhausted) return done(Verdict::unknown);
     if (error == Errc::unavailable) return done(Verdict::refuses);
-    if (error != Errc::timeout || steady_now_ms() >= expires_ms) return done(Verdict::silent);
+    if (error != Errc::timeout || net::steady_now_ms() >= expires_ms) return done(Verdict::silent);
     probe_older_connection(address, Verdict::closes, done);
   };
   client_.call(address, probe(), kHealthProbeTimeout, std::move(on_result));
@@ -111,7 +112,7 @@ void HealthChecks::probe_older_connection(const std::string& address, Verdict ot
 }
 
 void HealthChecks::probed(const std::string& address, bool answered) {
-  if (!endpoints_.at(address).health.probed(steady_now_ms(), answered)) return;
+  if (!endpoints_.at(address).health.probed(net::steady_now_ms(), answered)) return;
   if (answered) {
     spdlog::info("proxy: broker {} answers again", address);
     endpoints_.at(address).storing.is_back();

@@ -3,6 +3,7 @@
 #include <ranges>
 #include <utility>
 
+#include "net/clock.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 #include "wire/codes.h"
@@ -78,7 +79,7 @@ void Registration::heartbeat(const std::vector<std::string>& addresses, Meetings
 
 void Registration::on_request_message(std::string_view properties) {
   expects_replies_ = true;
-  replies_.on_request(properties, steady_now_ms());
+  replies_.on_request(properties, net::steady_now_ms());
 }
 
 // A broker forgets where to push replies when an older connection of the client closes, which takes two minutes if
@@ -87,7 +88,7 @@ bool Registration::should_register_again() {
   constexpr std::chrono::minutes kOldConnectionLifetime{3};
   if (!expects_replies_ || Clock::now() - connected_at_ >= kOldConnectionLifetime) return false;
   // Registering again can lose a pending reply, so take that risk only after a timeout.
-  return replies_.take_timeout(steady_now_ms()) || !waits_for_replies();
+  return replies_.take_timeout(net::steady_now_ms()) || !waits_for_replies();
 }
 
 void Registration::unregister(remoting::Request request, std::chrono::milliseconds timeout) {

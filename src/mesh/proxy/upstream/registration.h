@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/clock.h"
 #include "proxy/upstream/broker_pool.h"
 #include "proxy/upstream/introduction.h"
 #include "proxy/upstream/pending_replies.h"
@@ -29,7 +30,7 @@ class Registration {
   void on_request_message(std::string_view properties);
   void on_reply_message(std::string_view properties) { replies_.on_reply(properties); }
   bool expects_replies() const { return expects_replies_; }
-  bool waits_for_replies() { return replies_.is_waiting(steady_now_ms()); }
+  bool waits_for_replies() { return replies_.is_waiting(net::steady_now_ms()); }
 
   // A client repeats each heartbeat once per broker, and all copies arrive here. Returns true for a copy, which gets
   // the same response as the original.

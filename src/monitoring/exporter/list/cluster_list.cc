@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "net/clock.h"
 #include "rocketmq/system_groups.h"
 
 namespace gantry::exporter {
@@ -130,7 +131,7 @@ boost::asio::awaitable<Result<GroupList>> ClusterLister::read() {
   ClusterFacts facts;
   co_await reader_.read(facts);
   if (const auto usable = check_cluster(facts, topics_); !usable) co_return std::unexpected(usable.error());
-  memory_.learn(facts, began.time_since_epoch() / std::chrono::milliseconds(1), config_);
+  memory_.learn(facts, net::to_ms(began), config_);
   Readings readings(facts, memory_, config_);
   while (readings.pairs_left() > 0) readings.read_next_pair();
   readings.finish();

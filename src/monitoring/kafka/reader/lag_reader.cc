@@ -5,6 +5,7 @@
 
 #include "kafka/model/topic_pattern.h"
 #include "kafka/reader/reader_caches.h"
+#include "net/clock.h"
 
 namespace gantry::kafka {
 namespace {
@@ -314,7 +315,7 @@ std::size_t LagReader::read_log_offsets(const std::vector<LagQuery>& queries, st
 void LagReader::probe_records(const std::vector<LagQuery>& queries, std::vector<LagAttempt>& attempts,
                               std::chrono::milliseconds time_limit) {
   const auto now = Clock::now();
-  const std::int64_t now_unix_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  const std::int64_t now_unix_ms = net::unix_now_ms();
   std::vector<PartitionLag*> waiting;
   std::map<Position, std::int64_t> log_ends;
   for (std::size_t i = 0; i < attempts.size(); ++i) {

@@ -1,5 +1,7 @@
 #include "kafka/reader/layout_cache.h"
 
+#include "net/clock.h"
+
 namespace gantry::kafka {
 namespace {
 
@@ -7,7 +9,7 @@ namespace {
 bool is_long_overdue(std::optional<std::int64_t> rebalance_at_ms) {
   constexpr std::chrono::minutes kOverdueMax{10};
   const auto limit = std::chrono::system_clock::now() - kOverdueMax;
-  return rebalance_at_ms && *rebalance_at_ms < limit.time_since_epoch() / std::chrono::milliseconds(1);
+  return rebalance_at_ms && *rebalance_at_ms < net::to_ms(limit);
 }
 
 }  // namespace

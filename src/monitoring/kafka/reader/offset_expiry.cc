@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/parse_number.h"
+#include "net/clock.h"
 
 namespace gantry::kafka {
 namespace {
@@ -52,7 +53,7 @@ void OffsetExpiry::read_recent_offsets(std::span<PartitionLag* const> partitions
     // Without a recent record, the next one to be written is the first.
     if (recent_from_.try_emplace(one->partition, *one->log_end).second) unread.push_back(one->partition);
   }
-  const auto now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  const auto now_ms = net::unix_now_ms();
   const std::int64_t since_ms = std::max<std::int64_t>(0, now_ms - (retention_.count() / 2));
   for (const auto& [partition, offset] : admin_.offsets_since(unread, since_ms)) recent_from_[partition] = *offset;
 }

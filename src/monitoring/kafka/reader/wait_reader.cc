@@ -1,5 +1,7 @@
 #include "kafka/reader/wait_reader.h"
 
+#include "net/clock.h"
+
 namespace gantry::kafka {
 
 void WaitReader::fill(const std::vector<Reading>& readings, Clock::time_point read_at, AdminClient& admin,
@@ -9,7 +11,7 @@ void WaitReader::fill(const std::vector<Reading>& readings, Clock::time_point re
   if (probe(trackers, &WaitTracker::urgent_probes, prober, time_limit))
     probe(trackers, &WaitTracker::urgent_probes, prober, time_limit);
 
-  const std::int64_t now_unix_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  const std::int64_t now_unix_ms = net::unix_now_ms();
   const std::lock_guard lock(mutex_);
   for (std::size_t i = 0; i < readings.size(); ++i) {
     trackers[i]->apply(*readings[i].group, now_unix_ms);

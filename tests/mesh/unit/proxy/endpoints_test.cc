@@ -1,3 +1,4 @@
+#include "net/clock.h"
 #include "proxy/upstream/endpoints.h"
 
 #include <gmock/gmock.h>
@@ -45,10 +46,10 @@ TEST(Endpoints, GivenABrokerThatGivesNoAnswersThenItIsInDoubtAndRefusesWhenThePr
     broker.end(kSend, Outcome::unanswered);
   }
   ASSERT_TRUE(all.at("b:1").begin(kSend));
-  EXPECT_THAT(all.in_doubt(steady_now_ms()), testing::ElementsAre("a:1"));
+  EXPECT_THAT(all.in_doubt(net::steady_now_ms()), testing::ElementsAre("a:1"));
   EXPECT_TRUE(broker.begin(kSend)) << "it is only in doubt";
   broker.health.probe_begun();
-  broker.health.probed(steady_now_ms(), false);
+  broker.health.probed(net::steady_now_ms(), false);
   for (const Endpoint::Load& load : {kSend, kPoll}) {
     const auto refused = broker.begin(load);
     ASSERT_FALSE(refused);
@@ -66,7 +67,7 @@ TEST(Endpoints, GivenClientsThatLeaveThenItIsNotTheBrokersFault) {
     broker.end(kSend, Outcome::abandoned);
   }
   EXPECT_EQ(broker.failures, 0u);
-  EXPECT_THAT(all.in_doubt(steady_now_ms() + 60'000), testing::IsEmpty());
+  EXPECT_THAT(all.in_doubt(net::steady_now_ms() + 60'000), testing::IsEmpty());
 }
 
 TEST(Endpoints, GivenManyAddressesThenThoseWithoutUseAreForgotten) {

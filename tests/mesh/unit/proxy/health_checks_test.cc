@@ -1,3 +1,4 @@
+#include "net/clock.h"
 #include "proxy/upstream/health_checks.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +25,7 @@ class HealthChecksTest : public testing::Test {
       endpoint.end({}, Endpoint::Outcome::unanswered);
     }
     checks.start();
-    EXPECT_TRUE(test::run_until(io, [&] { return !endpoint.health.wants_probe(steady_now_ms()); }));  // it is under way
+    EXPECT_TRUE(test::run_until(io, [&] { return !endpoint.health.wants_probe(net::steady_now_ms()); }));  // it is under way
     test::run_until(io, [&] { return gone; }, std::chrono::milliseconds(300));
     scope.cancel();
     client.stop();

@@ -7,6 +7,7 @@
 #include "messaging_server/client.h"
 #include "messaging_server/guard.h"
 #include "messaging_server/message_stream.h"
+#include "net/clock.h"
 #include "rpc/framing.h"
 #include "unit/drive.h"
 #include "unit/rpc/raw_client.h"
@@ -59,7 +60,7 @@ class LifetimesTest : public testing::Test {
   void respond_to_all(std::int32_t result = rc::kSuccess) {
     for (remoting::Request& request : std::exchange(requests, {})) {
       wire::Command response = request.reply.response(result);
-      response.fields.add("popTime", std::to_string(unix_ms()));
+      response.fields.add("popTime", std::to_string(net::unix_now_ms()));
       response.fields.add("invisibleTime", "3000");
       response.fields.add("reviveQid", "1");
       request.reply.send(std::move(response));
@@ -79,7 +80,7 @@ class ClientLifetimeTest : public LifetimesTest {
     const ReceiveRequest request{.group = "g", .subscription = {.topic = topic}, .is_push = true};
     client->hear();
     client->leases->on_receive(client, request);
-    const auto receipt = messaging::decode_receipt(fmt::format("0 {} 3000 1 0 a 2 5 77", unix_ms()));
+    const auto receipt = messaging::decode_receipt(fmt::format("0 {} 3000 1 0 a 2 5 77", net::unix_now_ms()));
     client->leases->add(client->leases->begin_batch(request, "a"), receipt.value(), 0);
   }
 

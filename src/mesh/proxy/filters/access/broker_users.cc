@@ -7,7 +7,8 @@
 #include <set>
 #include <utility>
 
-#include "proxy/protocol/clock.h"
+#include "net/clock.h"
+
 
 namespace gantry::proxy {
 namespace {
@@ -225,7 +226,7 @@ boost::asio::awaitable<void> BrokerUsers::read_queued(BrokerPtr broker) {
 }
 
 boost::asio::awaitable<std::optional<BrokerUsers::Reading>> BrokerUsers::read_one(BrokerPtr broker, std::string user) {
-  Reading reading{.at_ms = steady_now_ms()};
+  Reading reading{.at_ms = net::steady_now_ms()};
   auto text = co_await read_user(broker->client, broker->address, broker->reader, user, broker->state->stores_policies);
   if (scope_.is_cancelled()) co_return std::nullopt;
   if (!text) {

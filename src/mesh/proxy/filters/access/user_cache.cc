@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "proxy/protocol/clock.h"
+#include "net/clock.h"
 #include "proxy/protocol/request_table.h"
 
 namespace gantry::proxy {
@@ -155,7 +155,7 @@ void UserCache::update(const std::string& user, Entry& entry) {
 
 void UserCache::check_age(Entry& entry) {
   const bool is_expired =
-      entry.account && entry.account->refusal.empty() && steady_now_ms() - entry.read_ms >= config_.acl.max_age.count();
+      entry.account && entry.account->refusal.empty() && net::steady_now_ms() - entry.read_ms >= config_.acl.max_age.count();
   if (std::exchange(entry.is_expired, is_expired) != is_expired && entry.is_in_use()) invalidate();
 }
 

@@ -8,6 +8,7 @@
 #include <random>
 
 #include "base/parse_number.h"
+#include "net/clock.h"
 #include "proxy/protocol/responses.h"
 #include "rocketmq/identity.h"
 #include "rocketmq/route.h"
@@ -48,7 +49,7 @@ ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, const Clusters& clus
       alarm_(io, [this] { schedule(); }) {}
 
 std::int64_t ConsumerDriver::committed_offset(const wire::MessageQueue& queue) {
-  return consumer_.committed_offset(queue, rocketmq::unix_now_ms());
+  return consumer_.committed_offset(queue, net::unix_now_ms());
 }
 
 // For a group without an offset, a broker responds with 0 while the queue still has its first message.
@@ -128,7 +129,7 @@ void ConsumerDriver::reclaim(const wire::MessageQueue& queue, pull_via_pop::Posi
 void ConsumerDriver::on_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header,
                              remoting::Reply reply) {
   const pull_via_pop::Position position{header.queue_offset, header.commit_offset};
-  if (!consumer_.can_reclaim(queue, position, rocketmq::unix_now_ms()))
+  if (!consumer_.can_reclaim(queue, position, net::unix_now_ms()))
     return serve_pull(queue, std::move(header), std::move(reply));
   reclaim(queue, position,
           [this, queue, header = std::move(header), reply = std::move(reply)](wire::Command&& response) mutable {
@@ -148,7 +149,7 @@ void ConsumerDriver::serve_pull(const wire::MessageQueue& queue, wire::PullMessa
 
 void ConsumerDriver::on_commit(const wire::MessageQueue& queue, std::int64_t offset) {
   const pull_via_pop::Position position{offset, offset};
-  if (consumer_.can_reclaim(queue, position, rocketmq::unix_now_ms())) reclaim(queue, position, [](wire::Command&&) {});
+  if (consumer_.can_reclaim(queue, position, net::unix_now_ms())) reclaim(queue, position, [](wire::Command&&) {});
   consumer_.on_commit(queue, offset, alarm_clock_ms());
   schedule();
 }

@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "base/parse_number.h"
+#include "net/clock.h"
 #include "proxy/discovery/topic_brokers.h"
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
@@ -303,7 +304,7 @@ boost::asio::awaitable<void> MemberSwitch::query_brokers(std::shared_ptr<MemberS
           if (response.code == wire::response_code::kSuccess) {
             member->stored_records_[name] = number_in(response, "offset");
             member->follower_.on_record(queueing::ModeRecord::decode(number_in(response, "offset")), alarm_clock_ms(),
-                                        rocketmq::unix_now_ms());
+                                        net::unix_now_ms());
           } else if (response.code == wire::response_code::kQueryNotFound) {
             member->stored_records_[name] = 0;
           } else if (member->log_limit_.admit()) {
