@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "base/parse_number.h"
+#include "base/split.h"
 #include "base/temporary.h"
 #include "controller/elections/broker_settings.h"
 #include "doctor/failover_advice.h"
@@ -49,7 +50,7 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
     findings.add(Findings::State::warning, check, "it is the master although it has asyncLearner=true",
                  "it was the first of its set to start; move mastership away with gantry controller drain");
   }
-  return controller::split_addresses(value_of(settings, "controllerAddr", ""));
+  return split_non_empty(value_of(settings, "controllerAddr", ""), ";");
 }
 
 void advise_on_disk(std::string_view what, const controller::Properties& settings,

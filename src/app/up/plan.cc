@@ -1,5 +1,7 @@
 #include "up/plan.h"
 
+#include <fmt/ranges.h>
+
 #include <filesystem>
 
 #include "autoscaler/scaled_job_spec.h"
@@ -14,16 +16,10 @@
 namespace gantry::up {
 namespace {
 
-std::string joined(const std::vector<std::string>& words, char separator) {
-  std::string all;
-  for (const std::string& word : words) all += (all.empty() ? "" : std::string(1, separator)) + word;
-  return all;
-}
-
 std::string names(const std::vector<kube::Source>& sources) {
   std::vector<std::string> files;
   for (const kube::Source& source : sources) files.push_back(source.file);
-  return joined(files, ' ');
+  return fmt::to_string(fmt::join(files, " "));
 }
 
 // The RocketMQ cluster that the triggers name, when there is one for all of them. Empty if no trigger reads RocketMQ.
@@ -91,7 +87,7 @@ struct PlanErrors {
   }
   Result<void> result() const {
     if (lines.empty()) return {};
-    return fail(Errc::invalid_argument, "{}", joined(lines, '\n'));
+    return fail(Errc::invalid_argument, "{}", fmt::join(lines, "\n"));
   }
 };
 
@@ -207,7 +203,7 @@ Result<void> choose_clusters(Plan& plan, const Options& options) {
   plan.new_broker = plan.embedded && options.data_dir.empty();
   if (!plan.embedded && !options.embedded_only.empty()) {
     errors.lines.push_back(
-        fmt::format("{}: only valid with the embedded broker{}", joined(options.embedded_only, ' '),
+        fmt::format("{}: only valid with the embedded broker{}", fmt::join(options.embedded_only, " "),
                     plan.name_servers.empty() ? "" : ": the cluster at " + plan.name_servers + " is used"));
   }
   return errors.result();

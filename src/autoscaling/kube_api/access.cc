@@ -3,24 +3,15 @@
 #include <boost/json/serialize.hpp>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "kube/schema.h"
 #include "kube/scalar.h"
+#include "net/text_file.h"
 
 namespace gantry::kube_api {
 namespace {
 
 using kube::Node;
-
-Result<std::string> read_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  if (file) text << file.rdbuf();
-  if (!file) return fail(Errc::not_found, "{} cannot be read", path);
-  return std::move(text).str();
-}
 
 std::string variable(const char* name) {
   const char* value = std::getenv(name);
@@ -166,7 +157,7 @@ Result<Access> in_cluster(const std::string& directory) {
   access.server = "https://" + (is_ipv6 ? "[" + host + "]" : host) + ":" + port;
   access.tls.ca_file = directory + "/ca.crt";
   access.token_file = directory + "/token";
-  if (auto ours = read_file(directory + "/namespace")) access.namespace_ = *ours;
+  if (auto ours = net::read_text_file(directory + "/namespace")) access.namespace_ = *ours;
   return access;
 }
 
@@ -183,7 +174,7 @@ Result<Access> find_access(const std::string& kubeconfig) {
     if (pod) return pod;
     return fail(Errc::not_found, "an API server: run in a pod, or name one with --kubeconfig");
   }
-  auto text = read_file(kubeconfig);
+  auto text = net::read_text_file(kubeconfig);
   if (!text) return std::unexpected(text.error());
   return from_kubeconfig(*text, kubeconfig);
 }

@@ -1,12 +1,13 @@
 #include "kube_api/client.h"
 
 #include <boost/json/parse.hpp>
-#include <fstream>
 
 #include "base/json_members.h"
+#include "base/trim.h"
 #include "http/percent_encoding.h"
 #include "kube/scalar.h"
 #include "kube_api/exec_plugin.h"
+#include "net/text_file.h"
 
 namespace gantry::kube_api {
 
@@ -21,13 +22,10 @@ constexpr int kDepthMax = 64;
 constexpr int kBeginningsMax = 2;
 
 Result<std::string> read_token(const std::string& file) {
-  std::ifstream stream(file);
-  std::string token;
-  if (!std::getline(stream, token) || token.empty()) {
-    return fail(Errc::unauthenticated, "the token file {} cannot be read or is empty", file);
-  }
-  while (!token.empty() && (token.back() == '\r' || token.back() == ' ')) token.pop_back();
-  return token;
+  const std::string text = net::read_text_file(file).value_or("");
+  const std::string_view token = trimmed(std::string_view(text).substr(0, text.find('\n')));
+  if (token.empty()) return fail(Errc::unauthenticated, "the token file {} cannot be read or is empty", file);
+  return std::string(token);
 }
 
 std::string with_selectors(std::string path, const ListOptions& options) {

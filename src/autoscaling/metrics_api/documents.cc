@@ -1,5 +1,7 @@
 #include "metrics_api/documents.h"
 
+#include <fmt/chrono.h>
+
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <ctime>
@@ -121,12 +123,7 @@ http::Response object_values(std::string_view metric, const std::vector<ObjectVa
 }
 
 std::string timestamp_of(std::int64_t unix_seconds) {
-  const auto seconds = static_cast<std::time_t>(unix_seconds);
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  char text[32];
-  std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts);
-  return text;
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(unix_seconds)));
 }
 
 }  // namespace gantry::metrics_api

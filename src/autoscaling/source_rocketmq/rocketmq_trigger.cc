@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/split.h"
 #include "base/trim.h"
 #include "kube/scalar.h"
 #include "net/address_list.h"
@@ -27,16 +28,6 @@ bool is_rocketmq_name(std::string_view name, std::size_t size_max) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
            c == '%' || c == '|';
   });
-}
-
-std::vector<std::string> split(std::string_view text, std::string_view separators) {
-  std::vector<std::string> out;
-  while (true) {
-    const std::size_t end = text.find_first_of(separators);
-    out.emplace_back(trimmed(text.substr(0, end)));
-    if (end == std::string_view::npos) return out;
-    text.remove_prefix(end + 1);
-  }
 }
 
 bool is_address(std::string_view text) {
@@ -115,7 +106,7 @@ class Parser {
     if (topics) {
       constexpr std::string_view kForm =
           "topic names (letters, digits, '-', '_', '%' and '|', at most 127 characters), separated by ','";
-      for (std::string& name : checked("topics", split(*topics, ","), is_topic, kForm, kTopicsMax, "topics")) {
+      for (std::string& name : checked("topics", split_items(*topics, ","), is_topic, kForm, kTopicsMax, "topics")) {
         if (std::ranges::count(out_.topics, name) == 0) out_.topics.push_back(std::move(name));
       }
     }
@@ -127,7 +118,7 @@ class Parser {
       const auto is_broker = [](const std::string& name) {
         return !name.empty() && name.find_first_of(":; \n") == std::string::npos;
       };
-      const auto names = checked("expectedBrokers", split(*text, ","), is_broker,
+      const auto names = checked("expectedBrokers", split_items(*text, ","), is_broker,
                                  "broker names such as broker-a, separated by ','", kExpectedBrokersMax, "brokers");
       out_.expected_brokers.insert(names.begin(), names.end());
     }

@@ -8,6 +8,7 @@
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 
+#include "base/letter_case.h"
 #include "base/parse_number.h"
 #include "base/redaction.h"
 #include "http/persistent_client.h"
@@ -40,12 +41,6 @@ Error failed(const Url& url, std::string_view what, const error_code& error) {
     return {Errc::unavailable, fmt::format("{} cut the connection in the middle of its answer", where)};
   const bool no_http = error.category() == error_code(bhttp::error::bad_target).category();
   return {no_http ? Errc::corrupt : Errc::unavailable, fmt::format("cannot {} {}: {}", what, where, error.message())};
-}
-
-std::string in_lower_case(std::string_view name) {
-  std::string text(name);
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  return text;
 }
 
 // What can be given up from outside while a coroutine waits for it.
@@ -152,7 +147,7 @@ asio::awaitable<Result<GetResult>> round_trip(std::shared_ptr<Wire> wire, std::s
   auto response = parser.release();
   result.status = static_cast<int>(response.result_int());
   for (const auto& field : response)
-    result.headers.emplace(in_lower_case(field.name_string()), std::string(field.value()));
+    result.headers.emplace(lowered(std::string(field.name_string())), std::string(field.value()));
   result.body = std::move(response.body());
   if (result.status / 100 != 2) {
     result.body.resize(std::min(result.body.size(), kErrorBodyBytesMax));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "base/split.h"
 #include "base/trim.h"
 #include "net/address_list.h"
 
@@ -68,15 +69,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) { return parse(text, Use:
 
 Result<Endpoint> parse_listen_endpoint(std::string_view text) { return parse(text, Use::listen); }
 
-std::vector<std::string> split_address_list(std::string_view text) {
-  std::vector<std::string> entries;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(";, \t\r\n"), text.size());
-    if (end > 0) entries.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return entries;
-}
+std::vector<std::string> split_address_list(std::string_view text) { return split_non_empty(text, ";, \t\r\n"); }
 
 Result<std::string> rejoin_address_list(std::string_view text, char separator) {
   const auto endpoints = parse_endpoints(text);

@@ -5,7 +5,7 @@
 
 #include "base/letter_case.h"
 #include "base/near_name.h"
-#include "base/temporary.h"
+#include "base/split.h"
 #include "controller/config/peer_list.h"
 #include "controller/config/properties.h"
 
@@ -86,20 +86,6 @@ constexpr std::string_view kWithoutEffect[] = {"scanNotActiveBrokerInterval",
                                                "jRaftInitConf",
                                                "jRaftControllerRPCAddr"};
 
-std::vector<std::string_view> split(std::string_view text, std::string_view separators) {
-  std::vector<std::string_view> words;
-  while (!text.empty()) {
-    const auto end = text.find_first_of(separators);
-    std::string_view word = text.substr(0, end);
-    text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
-    while (word.starts_with(' ')) word.remove_prefix(1);
-    while (word.ends_with(' ')) word.remove_suffix(1);
-    if (!word.empty()) words.push_back(word);
-  }
-  return words;
-}
-void split(Temporary<std::string> auto&& text, std::string_view separators) = delete;
-
 // The properties, and what was taken of them.
 class Taker {
  public:
@@ -157,8 +143,8 @@ Result<void> read_jraft(Taker& properties, Config& config) {
   const std::string raft = properties.take("jRaftInitConf");
   const std::string clients = properties.take("jRaftControllerRPCAddr");
   const std::string own = properties.take("jRaftServerId");
-  const auto names = split(raft, ",");
-  const auto addresses = split(clients, ",");
+  const auto names = split_non_empty(raft, ",");
+  const auto addresses = split_non_empty(clients, ",");
   if (names.empty()) return properties.wrong("jRaftInitConf", "the controllers, as host:port,host:port", raft);
   if (names.size() != addresses.size())
     return properties.wrong("jRaftControllerRPCAddr", fmt::format("{} addresses, as jRaftInitConf has", names.size()),
@@ -260,7 +246,7 @@ Result<JavaConfig> read_java_properties(std::string_view text, std::string_view 
   if (!remedies) return std::unexpected(remedies.error());
   config.automatic_remedies = *remedies;
   const std::string black_list = properties.take("configBlackList");
-  for (const std::string_view name : split(black_list, ";")) config.config_black_list.emplace_back(name);
+  for (const std::string& name : split_non_empty(black_list, ";")) config.config_black_list.push_back(name);
 
   for (const auto& [name, property] : properties.rest()) {
     if (is_known(name)) {

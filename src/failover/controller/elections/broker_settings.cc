@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "base/parse_number.h"
+#include "base/split.h"
 #include "controller/elections/recommended_broker.h"
 #include "wire/codes.h"
 #include "wire/command.h"
@@ -36,7 +37,7 @@ BrokerSettings settings_from(const std::function<std::string_view(std::string_vi
   settings.min_in_sync = number("minInSyncReplicas", settings.min_in_sync);
   settings.housekeeping_ms = number("haHousekeepingInterval", settings.housekeeping_ms);
   settings.acts_as_master = value_of("brokerRole").ends_with("MASTER");
-  settings.name_servers = split_addresses(value_of("namesrvAddr"));
+  settings.name_servers = split_non_empty(value_of("namesrvAddr"), ";");
   settings.broker_name = value_of("brokerName");
   settings.async_learner = parse_boolean(value_of("asyncLearner")).value_or(false);
   settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
@@ -61,16 +62,6 @@ DurabilityRisk version_risk(const BrokerProfile& broker) {
 }
 
 }  // namespace
-
-std::vector<std::string> split_addresses(std::string_view list) {
-  std::vector<std::string> addresses;
-  while (!list.empty()) {
-    const std::size_t end = list.find(';');
-    if (const std::string_view one = list.substr(0, end); !one.empty()) addresses.emplace_back(one);
-    list = end == std::string_view::npos ? std::string_view() : list.substr(end + 1);
-  }
-  return addresses;
-}
 
 BrokerSettings broker_settings_of(const Properties& properties) {
   return settings_from([&](std::string_view name) {

@@ -64,7 +64,4 @@ struct DurabilityRisk {
 // Returns nothing only if acknowledged messages are known to survive the loss of the master.
 std::vector<DurabilityRisk> durability_risks(const BrokerProfile& broker);
 
-// Splits "host:port;host:port", and leaves out empty entries.
-std::vector<std::string> split_addresses(std::string_view list);
-
 }  // namespace gantry::controller
