@@ -12,7 +12,7 @@ set(GANTRY_PCH_EDGE ${GANTRY_PCH_PURE} <boost/asio.hpp> <boost/json.hpp> <chrono
 # What a folder needs beside other folders.
 set(GANTRY_USES_wire OpenSSL::Crypto ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::ZSTD Boost::json)
 set(GANTRY_USES_yaml yaml-cpp::yaml-cpp)
-set(GANTRY_USES_base Boost::json PkgConfig::ISAL absl::strings)
+set(GANTRY_USES_base Boost::json PkgConfig::ISAL absl::strings absl::time)
 set(GANTRY_USES_net OpenSSL::SSL OpenSSL::Crypto spdlog::spdlog)
 set(GANTRY_USES_http ZLIB::ZLIB Boost::json)
 set(GANTRY_USES_kafka gantry_rdkafka absl::time ${RE2_LINK_LIBRARIES})

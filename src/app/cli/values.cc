@@ -3,10 +3,10 @@
 #include <absl/time/civil_time.h>
 #include <absl/time/time.h>
 
-#include <charconv>
 #include <ctime>
 #include <optional>
 
+#include "base/duration.h"
 #include "base/parse_number.h"
 #include "net/text_file.h"
 #include "queueing/topic_names.h"
@@ -15,22 +15,6 @@
 namespace gantry::cli {
 
 namespace {
-
-// Takes the longest number with a unit from the front; nullopt: there is none.
-std::optional<double> take_microseconds(std::string_view& text) {
-  static constexpr std::pair<std::string_view, double> kUnits[] = {{"us", 1},   {"ms", 1e3},   {"s", 1e6},
-                                                                   {"m", 60e6}, {"h", 3600e6}, {"d", 24 * 3600e6}};
-  double number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
-  if (error != std::errc{} || !(number >= 0)) return std::nullopt;
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  for (const auto& [unit, scale] : kUnits) {
-    if (!text.starts_with(unit)) continue;
-    text.remove_prefix(unit.size());
-    return number * scale;
-  }
-  return std::nullopt;
-}
 
 // The first moment at which the local clock shows `civil`; nullopt if the clock skips it. Abseil's local zone would
 // read a POSIX value of TZ, such as CST-8, as UTC.
@@ -66,18 +50,10 @@ CLI::Option* add_name(CLI::App& command, const std::string& name, std::string& v
 }  // namespace
 
 Result<std::chrono::microseconds> parse_duration(std::string_view text) {
-  constexpr double kMax = 365.0 * 24 * 3600e6;
-  std::string_view rest = text;
-  double total = 0;
-  bool whole = !rest.empty();
-  while (whole && !rest.empty()) {
-    const auto part = take_microseconds(rest);
-    whole = part.has_value();
-    total += part.value_or(0);
-  }
-  if (!whole || total > kMax)
+  const auto duration = parse_go_duration(text);
+  if (!duration || *duration > std::chrono::days(365))
     return fail(Errc::invalid_argument, "expected a duration such as 5ms, 2s or 1m30s, got \"{}\"", text);
-  return std::chrono::microseconds(static_cast<std::int64_t>(total));
+  return std::chrono::floor<std::chrono::microseconds>(*duration);
 }
 
 Result<std::int64_t> parse_time(std::string_view text, std::int64_t now_ms) {

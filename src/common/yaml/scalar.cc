@@ -6,6 +6,7 @@
 #include <cmath>
 #include <optional>
 
+#include "base/duration.h"
 #include "base/parse_number.h"
 
 namespace gantry::yaml {
@@ -49,13 +50,6 @@ bool is_real(std::string_view text) {
   return i == text.size();
 }
 
-struct Unit {
-  std::string_view name;
-  double ms;
-};
-constexpr std::array<Unit, 7> kUnits = {
-    {{"ns", 1e-6}, {"us", 1e-3}, {"\xc2\xb5s", 1e-3}, {"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}}};
-
 }  // namespace
 
 Node::Type resolve_plain_scalar(std::string_view text) {
@@ -72,28 +66,10 @@ Result<std::int64_t> parse_integer(std::string_view text) {
 }
 
 Result<std::int64_t> parse_duration_ms(std::string_view text) {
-  const auto bad = [&] {
+  const auto duration = parse_go_duration(text);
+  if (!duration)
     return fail(Errc::invalid_argument, "expected a duration such as 500ms, 2s or 1m30s, got {}", quoted(text));
-  };
-  if (text == "0") return 0;
-  std::string_view rest = text;
-  double total_ms = 0;
-  if (rest.empty()) return bad();
-  while (!rest.empty()) {
-    const std::size_t digits = std::min(rest.find_first_not_of("0123456789."), rest.size());
-    double number = 0;
-    auto [end, error] = std::from_chars(rest.data(), rest.data() + digits, number, std::chars_format::fixed);
-    if (digits == 0 || error != std::errc() || end != rest.data() + digits) return bad();
-    rest.remove_prefix(digits);
-    const std::string_view name = rest.substr(0, std::min(rest.find_first_of("0123456789."), rest.size()));
-    const auto* unit = std::ranges::find(kUnits, name, &Unit::name);
-    if (unit == kUnits.end()) return bad();
-    rest.remove_prefix(name.size());
-    total_ms += number * unit->ms;
-  }
-  constexpr double century_ms = 100.0 * 365.25 * 24 * 3600e3;
-  if (!(total_ms < century_ms)) return bad();
-  return std::llround(total_ms);
+  return std::chrono::round<std::chrono::milliseconds>(*duration).count();
 }
 
 std::string shortened(std::string_view text) {

@@ -16,7 +16,7 @@ Node::Type resolve_plain_scalar(std::string_view text);
 // A whole decimal number, nothing around it. Errors: invalid_argument (also when out of range).
 Result<std::int64_t> parse_integer(std::string_view text);
 
-// A Go duration, as in metav1.Duration: "1.5s", "500ms", "1h30m". Not negative. In milliseconds, below 100 years.
+// A duration as in base/duration.h, in milliseconds.
 Result<std::int64_t> parse_duration_ms(std::string_view text);
 
 // For error messages: in quotes, control characters escaped, cut at 60 characters.
