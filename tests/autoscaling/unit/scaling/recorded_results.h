@@ -1,4 +1,4 @@
-// The result of each family of drawn workloads on its default seeds, with the rules of release 0.7.0 and with today's.
+// The result of each family of drawn workloads on its default seeds.
 //
 // A change may not buy one family with another, so none may become dearer or later than its accepted result by more than
 // chance. After an improvement, copy the printed figures into `accepted`.
@@ -17,56 +17,55 @@ struct FamilyResult {
 
 struct RecordedFamily {
   std::string_view name;
-  FamilyResult released;
   FamilyResult accepted;
   FamilyResult error;  // the standard error of `accepted`, from the spread between seeds
 };
 
 inline constexpr RecordedFamily kRecordedFamilies[] = {
-    {"replicas_help", {1.13, 2.0}, {1.13, 2.0}, {0.03, 0.8}},
-    {"replicas_cannot_help", {0.89, 14.6}, {0.90, 14.6}, {0.05, 2.1}},
-    {"ordinary", {1.06, 0.1}, {1.06, 0.1}, {0.01, 0.1}},
-    {"fast_rise", {3.40, 0.0}, {1.44, 0.0}, {0.17, 0.0}},
-    {"fast_surges", {2.51, 0.0}, {1.23, 0.0}, {0.14, 0.0}},
-    {"fast_night", {2.46, 0.0}, {1.38, 0.0}, {0.21, 0.0}},
-    {"fast_batches", {2.08, 0.0}, {1.29, 0.0}, {0.11, 0.0}},
-    {"fast_steady", {1.40, 0.0}, {1.34, 0.0}, {0.07, 0.0}},
-    {"brisk_rise", {1.90, 0.0}, {1.18, 0.6}, {0.16, 0.4}},
-    {"brisk_surges", {2.23, 0.0}, {1.23, 0.0}, {0.13, 0.0}},
-    {"brisk_night", {2.46, 0.0}, {1.40, 0.0}, {0.23, 0.0}},
-    {"brisk_batches", {2.59, 0.0}, {1.64, 0.0}, {0.23, 0.0}},
-    {"brisk_steady", {0.98, 0.0}, {0.95, 0.0}, {0.11, 0.0}},
-    {"medium_rise", {0.75, 0.7}, {0.72, 1.1}, {0.04, 0.5}},
-    {"medium_surges", {1.15, 0.1}, {1.11, 0.7}, {0.06, 0.4}},
-    {"medium_night", {2.22, 0.0}, {1.52, 0.0}, {0.13, 0.0}},
-    {"medium_batches", {2.88, 0.3}, {2.15, 0.8}, {0.14, 0.4}},
-    {"medium_steady", {0.80, 1.3}, {0.80, 2.0}, {0.06, 0.7}},
-    {"slow_rise", {0.77, 2.7}, {0.80, 1.8}, {0.05, 0.8}},
-    {"slow_surges", {1.04, 0.3}, {0.95, 0.5}, {0.06, 0.2}},
-    {"slow_night", {1.48, 0.0}, {1.38, 0.0}, {0.11, 0.0}},
-    {"slow_batches", {2.61, 0.5}, {2.42, 0.8}, {0.09, 0.4}},
-    {"slow_steady", {0.79, 2.8}, {0.80, 3.0}, {0.05, 0.9}},
-    {"slowest_rise", {0.86, 12.7}, {0.88, 12.8}, {0.05, 3.2}},
-    {"slowest_surges", {1.05, 19.9}, {1.06, 19.7}, {0.06, 4.3}},
-    {"slowest_night", {1.01, 0.1}, {1.00, 0.1}, {0.02, 0.1}},
-    {"slowest_batches", {1.28, 0.6}, {1.25, 0.8}, {0.11, 0.4}},
-    {"slowest_steady", {0.86, 9.9}, {0.87, 9.2}, {0.06, 1.6}},
-    {"fast_release", {1.05, 0.0}, {1.00, 0.0}, {0.00, 0.0}},
-    {"slower_release", {0.98, 15.4}, {0.80, 0.0}, {0.04, 0.0}},
-    {"delivery_limit", {6.00, 48.1}, {1.12, 47.2}, {0.08, 3.4}},
-    {"release_after_repair", {0.56, 28.8}, {0.62, 23.9}, {0.02, 0.5}},
-    {"release_before_repair", {0.35, 66.1}, {0.37, 62.8}, {0.01, 1.4}},
-    {"outage", {0.96, 4.8}, {0.95, 4.8}, {0.01, 0.6}},
-    {"open_transaction", {1.01, 5.1}, {1.01, 5.9}, {0.02, 0.4}},
-    {"restart_in_incident", {0.91, 14.9}, {0.92, 14.9}, {0.06, 2.2}},
-    {"pause", {1.15, 14.6}, {1.15, 14.6}, {0.06, 3.4}},
-    {"hot_queue", {1.50, 12.4}, {1.58, 12.1}, {0.17, 1.7}},
-    {"large", {1.50, 5.5}, {1.50, 5.5}, {0.13, 1.8}},
-    {"poll_cost", {1.32, 1.3}, {1.31, 1.3}, {0.05, 0.7}},
-    {"cooperative", {0.85, 2.7}, {0.86, 2.7}, {0.08, 0.9}},
-    {"slow_node", {1.26, 9.6}, {1.27, 10.3}, {0.10, 2.9}},
-    {"repeats", {1.16, 5.4}, {1.15, 5.4}, {0.07, 2.6}},
-    {"days", {1.09, 0.0}, {1.09, 0.0}, {0.04, 0.0}},
+    {"replicas_help", {1.13, 2.0}, {0.03, 0.8}},
+    {"replicas_cannot_help", {0.90, 14.6}, {0.05, 2.1}},
+    {"ordinary", {1.06, 0.1}, {0.01, 0.1}},
+    {"fast_rise", {1.44, 0.0}, {0.17, 0.0}},
+    {"fast_surges", {1.23, 0.0}, {0.14, 0.0}},
+    {"fast_night", {1.38, 0.0}, {0.21, 0.0}},
+    {"fast_batches", {1.29, 0.0}, {0.11, 0.0}},
+    {"fast_steady", {1.34, 0.0}, {0.07, 0.0}},
+    {"brisk_rise", {1.18, 0.6}, {0.16, 0.4}},
+    {"brisk_surges", {1.23, 0.0}, {0.13, 0.0}},
+    {"brisk_night", {1.40, 0.0}, {0.23, 0.0}},
+    {"brisk_batches", {1.64, 0.0}, {0.23, 0.0}},
+    {"brisk_steady", {0.95, 0.0}, {0.11, 0.0}},
+    {"medium_rise", {0.72, 1.1}, {0.04, 0.5}},
+    {"medium_surges", {1.11, 0.7}, {0.06, 0.4}},
+    {"medium_night", {1.52, 0.0}, {0.13, 0.0}},
+    {"medium_batches", {2.15, 0.8}, {0.14, 0.4}},
+    {"medium_steady", {0.80, 2.0}, {0.06, 0.7}},
+    {"slow_rise", {0.80, 1.8}, {0.05, 0.8}},
+    {"slow_surges", {0.95, 0.5}, {0.06, 0.2}},
+    {"slow_night", {1.38, 0.0}, {0.11, 0.0}},
+    {"slow_batches", {2.42, 0.8}, {0.09, 0.4}},
+    {"slow_steady", {0.80, 3.0}, {0.05, 0.9}},
+    {"slowest_rise", {0.88, 12.8}, {0.05, 3.2}},
+    {"slowest_surges", {1.06, 19.7}, {0.06, 4.3}},
+    {"slowest_night", {1.00, 0.1}, {0.02, 0.1}},
+    {"slowest_batches", {1.25, 0.8}, {0.11, 0.4}},
+    {"slowest_steady", {0.87, 9.2}, {0.06, 1.6}},
+    {"fast_release", {1.00, 0.0}, {0.00, 0.0}},
+    {"slower_release", {0.80, 0.0}, {0.04, 0.0}},
+    {"delivery_limit", {1.12, 47.2}, {0.08, 3.4}},
+    {"release_after_repair", {0.62, 23.9}, {0.02, 0.5}},
+    {"release_before_repair", {0.37, 62.8}, {0.01, 1.4}},
+    {"outage", {0.95, 4.8}, {0.01, 0.6}},
+    {"open_transaction", {1.01, 5.9}, {0.02, 0.4}},
+    {"restart_in_incident", {0.92, 14.9}, {0.06, 2.2}},
+    {"pause", {1.15, 14.6}, {0.06, 3.4}},
+    {"hot_queue", {1.58, 12.1}, {0.17, 1.7}},
+    {"large", {1.50, 5.5}, {0.13, 1.8}},
+    {"poll_cost", {1.31, 1.3}, {0.05, 0.7}},
+    {"cooperative", {0.86, 2.7}, {0.08, 0.9}},
+    {"slow_node", {1.27, 10.3}, {0.10, 2.9}},
+    {"repeats", {1.15, 5.4}, {0.07, 2.6}},
+    {"days", {1.09, 0.0}, {0.04, 0.0}},
 };
 
 inline double standard_error(const Tally& tally, double Tally::Run::* value) {
@@ -85,7 +84,6 @@ inline void expect_as_recorded(std::string_view name, const Tally& tally) {
   if (std::getenv("GANTRY_WORKLOADS") != nullptr) return;
   const auto* recorded = std::ranges::find(kRecordedFamilies, name, &RecordedFamily::name);
   ASSERT_NE(recorded, std::end(kRecordedFamilies)) << name << " has no recorded result";
-  fmt::print("  with 0.7.0: cost {:.2f}, {:.1f} % late\n", recorded->released.cost, recorded->released.late_percent);
   const FamilyResult &accepted = recorded->accepted, &error = recorded->error;
   EXPECT_LE(now.cost, accepted.cost + error.cost + kRounding.cost) << name;
   EXPECT_LE(now.late_percent, accepted.late_percent + error.late_percent + kRounding.late_percent) << name;
