@@ -109,8 +109,7 @@ awaitable<void> elect_masters(ControllerSession& session, std::size_t index, Win
       if (!altered || altered->code != rc::kSuccess) co_await session.look_again(index, set);
     }
     const std::int64_t next = set.master % static_cast<std::int64_t>(session.options().replicas) + 1;
-    const wire::ElectMasterRequestHeader header{
-        kBenchCluster, set.name, next, true, net::unix_now_ms()};
+    const wire::ElectMasterRequestHeader header{kBenchCluster, set.name, next, true, net::unix_now_ms()};
     const auto started = SteadyClock::now();
     auto response =
         co_await session.call(index, session.leader(), wire::make_request(code::kControllerElectMaster, header));

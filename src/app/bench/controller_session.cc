@@ -41,7 +41,9 @@ Error why_not(std::string_view what, const Result<wire::Command>& response) {
 }  // namespace
 
 ControllerSession::ControllerSession(asio::io_context& io, const ControllerOptions& options)
-    : io_(io), options_(options), prefix_(fmt::format("{}{}-{}", kPrefix, ::getpid(), net::unix_now_ms() % 1'000'000'007)) {
+    : io_(io),
+      options_(options),
+      prefix_(fmt::format("{}{}-{}", kPrefix, ::getpid(), net::unix_now_ms() % 1'000'000'007)) {
   for (std::size_t i = 0; i < std::max<std::size_t>(1, options_.connections); ++i) {
     clients_.push_back(std::make_unique<remoting::Client>(io_, remoting::ClientConfig{}));
   }
@@ -116,10 +118,12 @@ awaitable<Result<wire::Command>> ControllerSession::register_set(std::size_t wor
     if (!next) co_return std::unexpected(next.error());
     const std::int64_t id = next->next_broker_id;
     const std::string address = broker_address(id);
-    const wire::ApplyBrokerIdRequestHeader apply{kBenchCluster, name, id, fmt::format("{};{}", address, net::unix_now_ms())};
+    const wire::ApplyBrokerIdRequestHeader apply{kBenchCluster, name, id,
+                                                 fmt::format("{};{}", address, net::unix_now_ms())};
     response = co_await call(worker, leader_, wire::make_request(code::kControllerApplyBrokerId, apply));
     if (!succeeded(response)) co_return response;
-    const wire::RegisterBrokerToControllerRequestHeader registration{kBenchCluster, name, id, address, net::unix_now_ms()};
+    const wire::RegisterBrokerToControllerRequestHeader registration{kBenchCluster, name, id, address,
+                                                                     net::unix_now_ms()};
     response = co_await call(worker, leader_, wire::make_request(code::kControllerRegisterBroker, registration));
     if (!succeeded(response)) co_return response;
   }
@@ -264,7 +268,8 @@ awaitable<std::size_t> ControllerSession::clean() {
                          std::size_t& cleaned) -> awaitable<bool> {
       while (at < self.named_) {
         const std::string name = fmt::format("{}-{}", self.prefix_, at++);
-        const wire::CleanControllerBrokerDataRequestHeader header{kBenchCluster, name, std::nullopt, true, net::unix_now_ms()};
+        const wire::CleanControllerBrokerDataRequestHeader header{kBenchCluster, name, std::nullopt, true,
+                                                                  net::unix_now_ms()};
         const auto response =
             co_await self.call(index, self.leader_, wire::make_request(code::kCleanBrokerData, header));
         if (succeeded(response)) ++cleaned;

@@ -22,7 +22,8 @@ Result<json::array> scaled_objects(const json::object& state, const std::string&
   if (all == nullptr)
     return fail(Errc::corrupt, "the state has no scaled_objects: is it a gantry up of another version?");
   json::array both = *all;
-  if (const json::array* jobs = member_in(state, "scaled_jobs").if_array()) both.insert(both.end(), jobs->begin(), jobs->end());
+  if (const json::array* jobs = member_in(state, "scaled_jobs").if_array())
+    both.insert(both.end(), jobs->begin(), jobs->end());
   json::array chosen;
   std::string known;
   for (const json::value& item : both) {

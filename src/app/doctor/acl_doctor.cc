@@ -46,9 +46,8 @@ void add_policies(const boost::json::value& acls, ComparedUsers& users) {
         for (const std::string_view list : {"actions", "sourceIps"}) {
           for (const boost::json::value& item : items_in(entry, list)) items.insert(boost::json::serialize(item));
         }
-        user->second.policy.insert(fmt::format("{} {} {} {}", text_in(policy, "policyType"),
-                                               text_in(entry, "resource"), text_in(entry, "decision"),
-                                               fmt::join(items, ",")));
+        user->second.policy.insert(fmt::format("{} {} {} {}", text_in(policy, "policyType"), text_in(entry, "resource"),
+                                               text_in(entry, "decision"), fmt::join(items, ",")));
       }
     }
   }

@@ -31,9 +31,7 @@ namespace {
 constexpr std::size_t kMembersMax = 100;                           // that are asked unnamed
 constexpr std::int64_t kBehindEntries = controller::kReadyLagMax;  // doctor and /readyz must not disagree
 
-std::int64_t number(const json::object& object, std::string_view name) {
-  return integer_in(object, name).value_or(0);
-}
+std::int64_t number(const json::object& object, std::string_view name) { return integer_in(object, name).value_or(0); }
 // It has no replicas if the controller left out their details.
 controller::SetStatus set_status_or_empty(const json::value& set) {
   try {
@@ -93,7 +91,8 @@ const NodeAnswer* newest(const std::vector<NodeAnswer>& answers) {
 
 const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, const json::object& member) {
   for (const NodeAnswer& one : answers) {
-    if (one.status && (text_in(*one.status, "name") == text_in(member, "name") || one.address == text_in(member, "address")))
+    if (one.status &&
+        (text_in(*one.status, "name") == text_in(member, "name") || one.address == text_in(member, "address")))
       return &one;
   }
   return nullptr;
@@ -204,7 +203,7 @@ json::array members_unconfirmed(const std::vector<NodeAnswer>& answers) {
                                   {"confirmed", false}});
     }
   }
-  const auto is_listed = [&](const std::string& name) {
+  const auto is_listed = [&](std::string_view name) {
     return std::ranges::any_of(rows, [&](const json::value& row) { return row.at("name") == json::value(name); });
   };
   for (const NodeAnswer& one : answers) {

@@ -1,3 +1,5 @@
+#include "doctor/failover_advice.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,7 +10,6 @@
 #include "base/split.h"
 #include "base/temporary.h"
 #include "controller/elections/broker_settings.h"
-#include "doctor/failover_advice.h"
 
 namespace gantry::doctor {
 

@@ -14,8 +14,7 @@ bool scales(const boost::json::object& hpa, const Request& request) {
   const boost::json::object* spec = object_in(hpa, "spec");
   const boost::json::object* target = spec == nullptr ? nullptr : object_in(*spec, "scaleTargetRef");
   return metadata != nullptr && target != nullptr && text_in(*target, "name") == request.name &&
-         text_in(*target, "kind") == request.kind &&
-         text_in(*metadata, "name") != "keda-hpa-" + request.name;
+         text_in(*target, "kind") == request.kind && text_in(*metadata, "name") != "keda-hpa-" + request.name;
 }
 
 }  // namespace

@@ -8,8 +8,8 @@
 #include "autoscaler/scaled_object_spec.h"
 #include "kube/candidates.h"
 #include "kube/environment.h"
-#include "net/text_file.h"
 #include "net/address_list.h"
+#include "net/text_file.h"
 #include "up/example.h"
 #include "yaml/kubectl_yaml.h"
 

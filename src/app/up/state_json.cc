@@ -227,16 +227,16 @@ json::object worker_of(const workload::Deployment& deployment, const workload::R
   std::string exit;
   if (replica.exit_signal) exit = fmt::format("signal {}", *replica.exit_signal);
   if (replica.exit_code) exit = fmt::format("exit code {}", *replica.exit_code);
-  return {
-      {"name", replica.name},
-      {"deployment", deployment.name()},
-      {"state", std::string(page_state(replica.state))},
-      {"pid", runs ? json::value(*replica.pid) : json::value(nullptr)},
-      {"restarts", replica.restarts},
-      {"started_at_ms", runs && replica.started_at ? json::value(net::to_ms(*replica.started_at)) : json::value(nullptr)},
-      {"exit", exit},
-      {"error", workload::is_failing(replica) ? replica.last_error : ""},
-      {"output", std::move(output)}};
+  return {{"name", replica.name},
+          {"deployment", deployment.name()},
+          {"state", std::string(page_state(replica.state))},
+          {"pid", runs ? json::value(*replica.pid) : json::value(nullptr)},
+          {"restarts", replica.restarts},
+          {"started_at_ms",
+           runs && replica.started_at ? json::value(net::to_ms(*replica.started_at)) : json::value(nullptr)},
+          {"exit", exit},
+          {"error", workload::is_failing(replica) ? replica.last_error : ""},
+          {"output", std::move(output)}};
 }
 
 std::string_view page_state(workload::JobState state) {

@@ -37,7 +37,7 @@ class ScaledJobRunner : public std::enable_shared_from_this<ScaledJobRunner> {
  public:
   // All on the one thread that runs `io`. `spec` must come from spec_of(object).
   ScaledJobRunner(boost::asio::io_context& io, kube::ScaledJob object, scaling::ScaledJobSpec spec, JobTarget target,
-                  ReadTrigger read, WallClock wall_clock = now_ms);
+                  ReadTrigger read, WallClock wall_clock = net::unix_now_ms);
 
   void start();
   void stop();  // no further job is created; those that run go on

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "kube/schema.h"
 #include "kube/scalar.h"
+#include "kube/schema.h"
 #include "net/text_file.h"
 
 namespace gantry::kube_api {

@@ -25,9 +25,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-std::string now() {
-  return timestamp_of(net::unix_now_ms() / 1'000);
-}
+std::string now() { return timestamp_of(net::unix_now_ms() / 1'000); }
 
 Result<double> value_of(const scaling::TriggerReading& reading, Unit unit) {
   if (reading.error) return fail(Errc::unavailable, "{}", *reading.error);

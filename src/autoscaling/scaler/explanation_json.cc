@@ -91,9 +91,8 @@ struct MergedExplanations {
     const auto age_ms = [](const json::object& one) {
       return integer_in(one, "polled_ago_ms").value_or(std::numeric_limits<std::int64_t>::max());
     };
-    json::object& kept =
-        by_name[{std::string(text_in(object, "namespace")), std::string(text_in(object, "name")),
-                 object.contains("observed") && object.at("observed") == true}];
+    json::object& kept = by_name[{std::string(text_in(object, "namespace")), std::string(text_in(object, "name")),
+                                  object.contains("observed") && object.at("observed") == true}];
     if (kept.empty() || age_ms(object) < age_ms(kept)) kept = std::move(object);
   }
 

@@ -271,7 +271,8 @@ std::optional<scaling::WorkloadSize> Replicas::workload_of(const std::string& na
 
 // KEDA records the workload's size just before it creates the first HPA. The members would show more in a rollout.
 std::optional<scaling::WorkloadSize> Replicas::original_workload(const ScaledObject& object, const Hpa& hpa) {
-  const bool is_first = object.created_ms && hpa.created_ms && *hpa.created_ms - *object.created_ms <= kFirstHpaWithinMs;
+  const bool is_first =
+      object.created_ms && hpa.created_ms && *hpa.created_ms - *object.created_ms <= kFirstHpaWithinMs;
   if (!is_first || object.original_replicas == 0) return std::nullopt;  // KEDA itself starts a workload from zero.
   return scaling::WorkloadSize{.desired = object.original_replicas, .ready = std::nullopt, .max = hpa.max};
 }

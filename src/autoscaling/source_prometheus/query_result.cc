@@ -34,7 +34,8 @@ Result<json::value> parse_query_response(int status, std::string_view body, Fail
   boost::system::error_code invalid;
   json::value document = json::parse(body, invalid);
   const json::value* result = document.find_pointer("/data/result", invalid);
-  if (status / 100 != 2 || json_string(value_at(document, "/status")) != "success" || result == nullptr || !result->is_array()) {
+  if (status / 100 != 2 || json_string(value_at(document, "/status")) != "success" || result == nullptr ||
+      !result->is_array()) {
     return query_failure(status, document, advice);
   }
   return document;
@@ -56,7 +57,8 @@ Result<std::optional<double>> parse_query_result(int status, std::string_view bo
   } else if (type != "scalar") {
     return fail(Errc::invalid_argument, "the query must return an instant vector or a scalar");
   }
-  const auto value = prometheus::parse_sample_value(json_string(value_at(*result, type == "vector" ? "/0/value/1" : "/1")));
+  const auto value =
+      prometheus::parse_sample_value(json_string(value_at(*result, type == "vector" ? "/0/value/1" : "/1")));
   if (!value) return fail(Errc::corrupt, "the query's result is not a number");
   return value;
 }

@@ -29,8 +29,7 @@ std::optional<PolicyEntry> parse_entry(const json::value& stored) {
   auto entry = PolicyEntry::of_resource(text_in(stored, "resource"));
   if (!entry) return std::nullopt;
   entry->allows = text_in(stored, "decision") == "Allow";
-  for (const json::value& action : items_in(stored, "actions"))
-    entry->actions |= action_named(json_string(action));
+  for (const json::value& action : items_in(stored, "actions")) entry->actions |= action_named(json_string(action));
   const json::array& sources = items_in(stored, "sourceIps");
   if (!sources.empty()) entry->sources.emplace();
   for (const json::value& source : sources) {

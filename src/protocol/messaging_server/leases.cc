@@ -214,8 +214,8 @@ void Leases::on_settled(const Claim& claim, std::optional<std::int64_t> retry_af
 void Leases::on_delayed(const Claim& claim, const messaging::Receipt& changed) {
   on_settled(claim);
   if (!context_->config.is_proxy || messaging::is_ordered(changed) || table_.size() >= kLeasesPerClientMax / 2) return;
-  add(std::make_shared<messaging::Batch>(messaging::Batch{claim.lease.group, claim.lease.topic, net::steady_now_ms()}), changed,
-      0);
+  add(std::make_shared<messaging::Batch>(messaging::Batch{claim.lease.group, claim.lease.topic, net::steady_now_ms()}),
+      changed, 0);
 }
 
 void Leases::on_members_changed() {

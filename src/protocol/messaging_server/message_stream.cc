@@ -58,7 +58,8 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
     v2::ReceiveMessageResponse first;
     messaging::set_ok(*first.mutable_status());
     call_->send(first.SerializeAsString());
-    messaging::set_ms(*first.mutable_delivery_timestamp(), net::unix_now_ms());  // Python's push consumer fails without it.
+    messaging::set_ms(*first.mutable_delivery_timestamp(),
+                      net::unix_now_ms());  // Python's push consumer fails without it.
     call_->send(first.SerializeAsString());
     send_more();
     if (!is_complete_) wait_for_client();

@@ -242,7 +242,8 @@ class Receive : public std::enable_shared_from_this<Receive> {
                         [self = shared_from_this(), pop = std::move(pop), waits, poll](wire::Command&& response) {
                           self->client_->polls.erase(poll);
                           self->client_->peer->forget_poll(std::exchange(self->poll_id_, 0));
-                          if (self->client_->peer->context().broker_clocks.on_response(pop, response, net::steady_now_ms()) &&
+                          if (self->client_->peer->context().broker_clocks.on_response(pop, response,
+                                                                                       net::steady_now_ms()) &&
                               self->call_->is_open())
                             return self->send_pop(pop, waits);
                           self->is_busy_ = false;

@@ -1,4 +1,6 @@
 // gantry group list | create | describe | reset | delete.
+#include "wire/headers/group.h"
+
 #include <boost/json/array.hpp>
 #include <cstdio>
 
@@ -19,7 +21,6 @@
 #include "rocketmq/cluster_groups.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
-#include "wire/headers/group.h"
 
 namespace gantry::cli {
 namespace {

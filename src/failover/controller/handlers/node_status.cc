@@ -4,9 +4,9 @@
 
 #include "base/json_members.h"
 #include "controller/config/config.h"
-#include "controller/forwarding/directory.h"
 #include "controller/config/exposure.h"
 #include "controller/elections/failover_monitor.h"
+#include "controller/forwarding/directory.h"
 #include "controller/handlers/handlers.h"
 
 namespace gantry::controller {

@@ -137,8 +137,9 @@ raft::Members members_of(const json::value& list) {
     const auto number = id ? id->to_number<std::uint64_t>(not_a_number) : 0;
     if (number == 0 || not_a_number) continue;
     const json::value* voter = object->if_contains("voter");
-    members.list.push_back({number, std::string(text_in(*object, "address")), voter && voter->is_bool() && voter->get_bool(),
-                            std::string(text_in(*object, "name")), std::string(text_in(*object, "token"))});
+    members.list.push_back({number, std::string(text_in(*object, "address")),
+                            voter && voter->is_bool() && voter->get_bool(), std::string(text_in(*object, "name")),
+                            std::string(text_in(*object, "token"))});
   }
   return members;
 }

@@ -30,9 +30,7 @@ struct RaftGauges {
   std::int64_t silent_ms() const { return static_cast<std::int64_t>(now_ms() - turned_at_ms); }
 
  private:
-  static std::uint64_t now_ms() {
-    return static_cast<std::uint64_t>(net::steady_now_ms());
-  }
+  static std::uint64_t now_ms() { return static_cast<std::uint64_t>(net::steady_now_ms()); }
 };
 
 }  // namespace gantry::controller

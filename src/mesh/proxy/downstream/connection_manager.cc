@@ -73,7 +73,8 @@ ConnectionManager::ClientConnection& ConnectionManager::connection_of(const std:
 }
 
 Result<void> ConnectionManager::check_rate(ClientConnection& connection, const ActiveRequest& request) {
-  if (is_always_taken(request.command.code) || connection.rate.admits(net::steady_now_ms(), requests_per_s_max_)) return {};
+  if (is_always_taken(request.command.code) || connection.rate.admits(net::steady_now_ms(), requests_per_s_max_))
+    return {};
   if (request.command.is_oneway()) return {};  // The client would not know that it has to retry.
   ++counters_.rate_limited;
   if (rate_log_.admit())

@@ -137,7 +137,8 @@ Result<std::vector<routing::Queues>> queues_in(std::vector<Part>& parts, const V
       const std::int32_t perm = number_of(*data, "perm");
       const bool has_master = lowest_id(*broker->second) == kMasterId;
       routing::Labels labels{{"broker", broker->first}, {"cluster", std::string(text_in(*broker->second, "cluster"))}};
-      if (auto zone = std::string(text_in(*broker->second, "zoneName")); !zone.empty()) labels.emplace("zone", std::move(zone));
+      if (auto zone = std::string(text_in(*broker->second, "zoneName")); !zone.empty())
+        labels.emplace("zone", std::move(zone));
       all.push_back(
           {part.cluster, std::move(labels), (perm & wire::perm::kRead) != 0 ? number_of(*data, "readQueueNums") : 0,
            (perm & wire::perm::kWrite) != 0 && has_master ? number_of(*data, "writeQueueNums") : 0, is_ordered});

@@ -105,7 +105,8 @@ const std::string* GroupRouter::best_informed(const MeetingPlace& addresses) {
     const Endpoint& endpoint = context_.pool.endpoints.at(address);
     if (context_.pool.avoids(address) || context_.clusters.locate(address).broker.empty()) continue;
     const auto up_since_ms = endpoint.up_since_ms();
-    if (up_since_ms && net::steady_now_ms() - *up_since_ms >= context_.config.members_known_after.count()) return &address;
+    if (up_since_ms && net::steady_now_ms() - *up_since_ms >= context_.config.members_known_after.count())
+      return &address;
     if (fallback == nullptr) fallback = &address;
   }
   return fallback;

@@ -25,7 +25,9 @@ TEST(Scalar, GivenPlainTextThenItResolvesAsKubernetesDoes) {
 
 TEST(Scalar, GivenDurationsWhenParsedThenTheyAreMilliseconds) {
   const std::pair<std::string_view, std::int64_t> good[] = {
-      {"0", 0}, {"0s", 0}, {"1d", 86'400'000}, {"1.5d1s", 129'601'000}, {"500ms", 500}, {"1.5s", 1500}, {"1h2m3s", 3'723'000}, {"1500us", 2}, {"1\xc2\xb5s", 0}};
+      {"0", 0},         {"0s", 0},      {"1d", 86'400'000},    {"1.5d1s", 129'601'000},
+      {"500ms", 500},   {"1.5s", 1500}, {"1h2m3s", 3'723'000}, {"1500us", 2},
+      {"1\xc2\xb5s", 0}};
   for (const auto& [text, ms] : good) EXPECT_EQ(parse_duration_ms(text).value_or(-1), ms) << text;
   for (auto bad : {"", "5", "s", "-1s", "1 s", "1x", "1.2.3s", "1s2", "99999999999h", "inf", "d", "1h1d", "1d2", "+1s"})
     EXPECT_FALSE(parse_duration_ms(bad)) << bad;

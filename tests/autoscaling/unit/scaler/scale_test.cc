@@ -71,8 +71,9 @@ TEST(ScaleOfAnObject, IsWhatKedaRecordedUntilTheFirstSyncOfItsFirstHpa) {
     replicas.put_scaled_object(
         {{"metadata", {{"namespace", "shop"}, {"name", "a"}, {"creationTimestamp", "2026-05-01T10:00:00Z"}}},
          {"status", boost::json::object{{"originalReplicaCount", one.original}}}});
-    replicas.put_hpa({{"metadata", {{"namespace", "shop"}, {"name", "keda-hpa-a"}, {"creationTimestamp", one.hpa_created}}},
-                      {"status", boost::json::parse(one.hpa_status)}});
+    replicas.put_hpa(
+        {{"metadata", {{"namespace", "shop"}, {"name", "keda-hpa-a"}, {"creationTimestamp", one.hpa_created}}},
+         {"status", boost::json::parse(one.hpa_status)}});
     EXPECT_EQ(replicas.scale_of("shop", "a").replicas, one.replicas) << one.why;
   }
 }

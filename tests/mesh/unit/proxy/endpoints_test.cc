@@ -1,8 +1,9 @@
-#include "net/clock.h"
 #include "proxy/upstream/endpoints.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "net/clock.h"
 
 namespace gantry::proxy {
 namespace {

@@ -1,10 +1,10 @@
-#include "net/clock.h"
 #include "proxy/upstream/health_checks.h"
 
 #include <gtest/gtest.h>
 
 #include <boost/asio/ip/tcp.hpp>
 
+#include "net/clock.h"
 #include "net/endpoint.h"
 #include "remoting/server.h"
 #include "unit/drive.h"
@@ -25,7 +25,8 @@ class HealthChecksTest : public testing::Test {
       endpoint.end({}, Endpoint::Outcome::unanswered);
     }
     checks.start();
-    EXPECT_TRUE(test::run_until(io, [&] { return !endpoint.health.wants_probe(net::steady_now_ms()); }));  // it is under way
+    EXPECT_TRUE(
+        test::run_until(io, [&] { return !endpoint.health.wants_probe(net::steady_now_ms()); }));  // it is under way
     test::run_until(io, [&] { return gone; }, std::chrono::milliseconds(300));
     scope.cancel();
     client.stop();

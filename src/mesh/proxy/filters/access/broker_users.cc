@@ -9,7 +9,6 @@
 
 #include "net/clock.h"
 
-
 namespace gantry::proxy {
 namespace {
 

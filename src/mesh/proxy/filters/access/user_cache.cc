@@ -154,8 +154,8 @@ void UserCache::update(const std::string& user, Entry& entry) {
 }
 
 void UserCache::check_age(Entry& entry) {
-  const bool is_expired =
-      entry.account && entry.account->refusal.empty() && net::steady_now_ms() - entry.read_ms >= config_.acl.max_age.count();
+  const bool is_expired = entry.account && entry.account->refusal.empty() &&
+                          net::steady_now_ms() - entry.read_ms >= config_.acl.max_age.count();
   if (std::exchange(entry.is_expired, is_expired) != is_expired && entry.is_in_use()) invalidate();
 }
 
