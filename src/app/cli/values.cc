@@ -50,7 +50,7 @@ CLI::Option* add_name(CLI::App& command, const std::string& name, std::string& v
 }  // namespace
 
 Result<std::chrono::microseconds> parse_duration(std::string_view text) {
-  const auto duration = parse_go_duration(text);
+  const auto duration = parse_duration_ns(text).transform([](auto ns) { return std::chrono::nanoseconds(ns); });
   if (!duration || *duration > std::chrono::days(365))
     return fail(Errc::invalid_argument, "expected a duration such as 5ms, 2s or 1m30s, got \"{}\"", text);
   return std::chrono::floor<std::chrono::microseconds>(*duration);

@@ -16,7 +16,7 @@ std::optional<absl::Duration> parse_without_days(std::string_view text) {
 
 }  // namespace
 
-std::optional<std::chrono::nanoseconds> parse_go_duration(std::string_view text) {
+std::optional<std::int64_t> parse_duration_ns(std::string_view text) {
   if (text.find_first_of("+-") != std::string_view::npos) return std::nullopt;
   std::optional<absl::Duration> days = absl::ZeroDuration();
   std::string_view rest = text;
@@ -27,7 +27,7 @@ std::optional<std::chrono::nanoseconds> parse_go_duration(std::string_view text)
   }
   const auto smaller = parse_without_days(rest);
   if (!days || !smaller || *days + *smaller >= absl::Hours(100 * 365 * 24)) return std::nullopt;
-  return absl::ToChronoNanoseconds(*days + *smaller);
+  return absl::ToInt64Nanoseconds(*days + *smaller);
 }
 
 }  // namespace gantry

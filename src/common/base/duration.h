@@ -1,7 +1,7 @@
 // Durations as people write them in flags and files.
 #pragma once
 
-#include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -9,6 +9,6 @@ namespace gantry {
 
 // Go's form, such as "1.5s" or "1h30m", which may begin with days: "14d", "1d12h". It has no sign, and is below 100
 // years.
-std::optional<std::chrono::nanoseconds> parse_go_duration(std::string_view text);
+std::optional<std::int64_t> parse_duration_ns(std::string_view text);
 
 }  // namespace gantry

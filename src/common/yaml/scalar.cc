@@ -66,10 +66,9 @@ Result<std::int64_t> parse_integer(std::string_view text) {
 }
 
 Result<std::int64_t> parse_duration_ms(std::string_view text) {
-  const auto duration = parse_go_duration(text);
-  if (!duration)
-    return fail(Errc::invalid_argument, "expected a duration such as 500ms, 2s or 1m30s, got {}", quoted(text));
-  return std::chrono::round<std::chrono::milliseconds>(*duration).count();
+  const auto ns = parse_duration_ns(text);
+  if (!ns) return fail(Errc::invalid_argument, "expected a duration such as 500ms, 2s or 1m30s, got {}", quoted(text));
+  return (*ns + 500'000) / 1'000'000;
 }
 
 std::string shortened(std::string_view text) {
