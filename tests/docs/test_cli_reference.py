@@ -36,6 +36,7 @@ def test_the_reference_is_current(reference):
 
 def test_a_section_and_its_shared_options_are_the_commands_help(reference, helps):
     def indented(text):
+        text = re.sub(r"\s+\((?:needs|excludes)\s+--[^)]*\)|^Subcommands:\n(?: .*\n)+", "", text, flags=re.MULTILINE)
         return sorted(line for line in text.splitlines() if line.startswith("  ") and "-h,--help" not in line)
 
     sections = dict(re.findall(r"^##+ ([^\n]*)\n(.*?)(?=^##|\Z)", reference, re.MULTILINE | re.DOTALL))
