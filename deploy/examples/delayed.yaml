@@ -1,5 +1,5 @@
 # Messages that are sent with a delivery time count while the brokers still hold them back, so that the workers run when
-# they become due. On a cluster with ACL this needs more rights: docs/autoscaling/keda.md, "Delayed messages".
+# they become due. On a cluster with ACL this needs more rights: docs/autoscaling/scaler.md, "ACL 2.0 permissions".
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:

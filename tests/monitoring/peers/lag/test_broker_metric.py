@@ -1,4 +1,4 @@
-"""The comparison in docs/monitoring/lag.md: Gantry's trigger beside the RocketMQ 5 broker's own lag metric.
+"""The comparison in bench/reports/autoscaling.md: Gantry's trigger beside the RocketMQ 5 broker's own lag metric.
 
 The metric is read as KEDA's Prometheus scaler reads it: from a real Prometheus, with the query on that page.
 """
