@@ -98,7 +98,7 @@ def test_every_benchmark_has_a_short_run_and_a_published_figure():
         str(path.relative_to(BENCH)) for path in BENCH.glob("*/*") if path.is_file() and os.access(path, os.X_OK)
     }
     assert scripts == {one.values[0].split()[0] for one in RUNS}
-    pages = [gantry.ROOT / "Makefile", *(gantry.ROOT / "docs").rglob("*.md")]
+    pages = [gantry.ROOT / "Makefile", *(gantry.ROOT / "docs").rglob("*.md"), *BENCH.glob("reports/*.md")]
     assert scripts <= {name for page in pages for name in re.findall(r"\bbench/(\w+/\w+)", page.read_text())}
 
 
