@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -158,10 +159,15 @@ def test_the_scaler_runs_in_kedas_pod(cluster):
 
 
 @pytest.fixture(scope="module")
-def example(nodes, binary, tmp_path_factory):
+def example_directory(tmp_path_factory):
+    return tmp_path_factory.mktemp("example")
+
+
+@pytest.fixture(scope="module")
+def example(nodes, binary, example_directory):
     """The name servers of deploy/rocketmq."""
     try:
-        yield apache_cluster.start(nodes, binary, tmp_path_factory.mktemp("example"))
+        yield apache_cluster.start(nodes, binary, example_directory)
     finally:
         nodes.kubectl("delete", "namespace", apache_cluster.NAMESPACE, "--wait=false", "--ignore-not-found")
 
@@ -178,10 +184,17 @@ def test_a_rollout_of_the_controllers_changes_no_master_of_a_quiet_cluster(nodes
         assert apache_cluster.wait_until_healthy(nodes)["master_epoch"] == before["master_epoch"]
 
 
-def test_a_rolling_restart_of_the_example_cluster_loses_nothing(nodes, example, binary, tmp_path):
+@pytest.mark.parametrize("hook", ["current", "released"])
+def test_a_rolling_restart_of_the_example_cluster_loses_nothing(
+    nodes, example, example_directory, binary, tmp_path, hook
+):
     with contextlib.ExitStack() as stack:
-        client = ["-n", example, "-t", "orders"]
-        create = ["topic", "create", "orders", *client[:2]]
+        if hook == "released":
+            released = subprocess.check_output([gantry.ROOT / "tools/released-binary"], text=True).strip()
+            apache_cluster.install_gantry(released, example_directory)
+            stack.callback(apache_cluster.install_gantry, binary, example_directory)
+        client = ["-n", example, "-t", f"orders-{hook}"]
+        create = ["topic", "create", f"orders-{hook}", *client[:2]]
         wait_until(lambda: gantry.command(*create, check=False).returncode == 0, 120, "a master")
         wait_until(lambda: gantry.command("send", *client, check=False).returncode == 0, 120, "a replica in sync")
         load = ["send", *client, "--rate=50", "--count=1000000", "--give-up=120s", "-o", "json"]
@@ -198,7 +211,7 @@ def test_a_rolling_restart_of_the_example_cluster_loses_nothing(nodes, example, 
             return {json.loads(line)["key"] for line in lines.splitlines() if re.fullmatch("{.*}", line)}
 
         sent = keys(producer.log.read_text())
-        consumer = Daemon("consume", [binary, "consume", *client, "-g", "audit", "-o", "json"], tmp_path / "got")
+        consumer = Daemon("consume", [binary, "consume", *client, "-g", hook, "-o", "json"], tmp_path / "got")
         stack.callback(consumer.kill)
         wait_until(lambda: sent <= keys(consumer.log.read_text()), 120, f"all {len(sent)} messages", every_s=1)
         print(len(sent), "acknowledged, none lost")

@@ -62,13 +62,19 @@ def wait_until_healthy(cluster):
     return wait_until(healthy, 400, "three brokers in sync", every_s=3)
 
 
+def install_gantry(binary, directory):
+    """The brokers' hooks and probes run this binary from now on. `directory` is as for start()."""
+    shutil.copy(binary, directory / "rocketmq/gantry.new")
+    (directory / "rocketmq/gantry.new").replace(directory / "rocketmq/gantry")
+
+
 def start(cluster, binary, directory):
     """Returns the name servers' addresses."""
     environment = os.environ | {"ROCKETMQ_VERSION": replica_cluster.NEWEST}
     cache = subprocess.check_output([java.SCRIPT, "setup"], env=environment, text=True).strip()
     home = directory / "rocketmq"
     shutil.copytree(Path(cache) / "lib", home / "lib")
-    shutil.copy(binary, home / "gantry")
+    install_gantry(binary, directory)
     for node in cluster.nodes:
         node.share(home, "/run/rocketmq")
     objects = list(yaml.safe_load_all(cluster.kubectl("kustomize", gantry.ROOT / "deploy/rocketmq")))
