@@ -159,6 +159,7 @@ def test_what_grpc_consumers_hold_is_unknown(server):
 def test_grpc_consumers_keep_a_replica_for_as_long_as_they_acknowledge(server, stack):
     topic, group = server.topic(message_type="NORMAL"), server.group()
     readers = Readers(stack, server.namesrv)
+    subscription = {"topic": {"name": topic}, "expression": {"type": "TAG", "expression": "*"}}
     with contextlib.closing(grpc_calls.Client(server.endpoint)) as client:
         stream = client.telemetry(
             client_type="PUSH_CONSUMER", subscription={"group": {"name": group}, "subscriptions": [subscription]}
