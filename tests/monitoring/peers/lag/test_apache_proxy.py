@@ -156,6 +156,7 @@ def test_what_grpc_consumers_hold_is_unknown(server):
         assert 'replicaCapacity: "20"' in gantry.command(*init, "--capacity", "20", timeout_s=60).stdout
 
 
+@pytest.mark.long
 def test_grpc_consumers_keep_a_replica_for_as_long_as_they_acknowledge(server, stack):
     topic, group = server.topic(message_type="NORMAL"), server.group()
     readers = Readers(stack, server.namesrv)
@@ -169,6 +170,7 @@ def test_grpc_consumers_keep_a_replica_for_as_long_as_they_acknowledge(server, s
         client.receive(topic, group, broker="broker-a", invisible_s=600)
         broker_of(server, "broker-a").send(topic, 20)
         held = client.collect(topic, group, 20, acknowledge=False, broker="broker-a", invisible_s=600)
+        settles(lambda: readers.active(topic, group), True)  # The broker samples its statistics every ten seconds.
         for message in held:  # It takes longer than the broker shows the deliveries.
             assert (readers.scaler(topic, group), readers.active(topic, group)) == (1, True)
             assert client.ack(group, message).code == grpc_calls.OK
