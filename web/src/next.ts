@@ -1,5 +1,6 @@
 // The commands to offer, with the names and addresses that are really in use. Pure.
 import type { State } from './api';
+import { shellWord } from './shell';
 
 export interface NextCommand {
   what: string;
@@ -8,27 +9,27 @@ export interface NextCommand {
 
 export function commandsFor(state: State): NextCommand[] {
   const commands = [...kafkaCommands(state), ...(state.name_servers.length > 0 ? rocketmqCommands(state) : [])];
-  return commands.length > 0 ? commands : [{ what: 'Validate a manifest', command: `${quoted(state.command)} up --check -f FILE.yaml` }];
+  return commands.length > 0 ? commands : [{ what: 'Validate a manifest', command: `${shellWord(state.command)} up --check -f FILE.yaml` }];
 }
 
 function kafkaCommands(state: State): NextCommand[] {
   const group = state.groups.find((g) => g.source === 'kafka');
   if (!group || !state.bootstrap_servers) return [];
-  const options = `--bootstrap-server ${quoted(state.bootstrap_servers)} --group ${quoted(group.group)}`;
+  const options = `--bootstrap-server ${shellWord(state.bootstrap_servers)} --group ${shellWord(group.group)}`;
   return [
-    { what: 'Read the lag as JSON', command: `${quoted(state.command)} lag ${options} -o json` },
-    { what: 'Check the cluster and the group for common problems', command: `${quoted(state.command)} doctor ${options}` },
+    { what: 'Read the lag as JSON', command: `${shellWord(state.command)} lag ${options} -o json` },
+    { what: 'Check the cluster and the group for common problems', command: `${shellWord(state.command)} doctor ${options}` },
   ];
 }
 
 function rocketmqCommands(state: State): NextCommand[] {
-  const servers = quoted(state.name_servers.join(';'));
+  const servers = shellWord(state.name_servers.join(';'));
   const group = state.groups.find((g) => g.source === 'rocketmq');
-  const topic = quoted(group?.topic ?? state.topics[0]?.topic ?? 'orders');
-  const gantry = quoted(state.command);
+  const topic = shellWord(group?.topic ?? state.topics[0]?.topic ?? 'orders');
+  const gantry = shellWord(state.command);
   const send = `${gantry} send --namesrv ${servers} --topic ${topic} --count 1000`;
   const read: NextCommand[] = group
-    ? [{ what: 'Read the backlog as a script would', command: `${gantry} lag --namesrv ${servers} --topic ${topic} --group ${quoted(group.group)} -o json` }]
+    ? [{ what: 'Read the backlog as a script would', command: `${gantry} lag --namesrv ${servers} --topic ${topic} --group ${shellWord(group.group)} -o json` }]
     : [];
   if (state.mode === 'embedded') {
     return [
@@ -42,9 +43,4 @@ function rocketmqCommands(state: State): NextCommand[] {
     { what: 'Something looks wrong? Check connectivity to the cluster', command: `${gantry} doctor --namesrv ${servers}` },
     { what: 'On a test cluster only: send 1,000 test messages, which every group that reads the topic gets', command: send },
   ];
-}
-
-/** For a POSIX shell: ";" between name servers would end the command. */
-function quoted(text: string): string {
-  return /^[\w.:,%@/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -74,6 +74,8 @@ test('GivenASetWithoutAMaster_WhenOpened_ThenTheNextStepNamesWhoIsToBeStartedAnd
   assert.match(alone[0]!, /^Start broker 2 \(b2:1\)/);
   assert.match(alone[1]!, /Only if they are permanently lost: broker 3 \(b3:1\) is alive, but messages it has not replicated would be lost/);
   assert.match(steps({ replicas: [replica(1, true)] })[0]!, /becomes master within seconds\. If not.*gantry controller elect s --endpoints n0:9878/);
+  const odd = nextSteps(set({ set: "it's a|b", replicas: [replica(1, true)] }), { address: '[::1]:9878', leader_address: '[::1]:9878' });
+  assert.ok(odd[0]!.endsWith(`gantry controller elect 'it'\\''s a|b' --endpoints '[::1]:9878'`), odd[0]);
   const behind = steps({ replicas: [{ ...replica(1, true), epoch: 2, max_offset: 48_200_100 }, { ...replica(2, false), epoch: 2, max_offset: 48_204_900 }] });
   assert.match(behind.join(), /^Start broker 2 \(b2:1\)\. Broker 1 \(b1:1\) is alive, but is not elected/);
   assert.match(nextSteps(set({}), { address: 'n0:9878', leader_address: null })[0]!, /^Start the controllers/);

@@ -13,6 +13,7 @@
 #include <memory>
 
 #include "base/json_members.h"
+#include "base/shell_word.h"
 #include "controller/maintenance/set_status.h"
 #include "controller/status/view.h"
 #include "rocketmq/cluster.h"
@@ -318,7 +319,7 @@ void advise_on_sets(std::string_view answer, Findings& findings, std::string_vie
       if (++masterless <= kToldMax)
         findings.add(State::failed, "set " + name, "has no master: nothing can be sent to it",
                      fmt::format("start one of its brokers in sync ({}): gantry controller explain {}",
-                                 json::serialize(*in_sync), name));
+                                 json::serialize(*in_sync), as_shell_word(name)));
     } else if (synced < all) {
       std::string advice = synced == 1
                                ? "with minInSyncReplicas=2 sends to it are refused until another one has caught up"

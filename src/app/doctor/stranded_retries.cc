@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "base/shell_word.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/admin.h"
@@ -74,7 +75,7 @@ std::string advice_on_stranded_retries(const std::string& group) {
   return fmt::format(
       "to deliver them, run gantry group create {} --unordered, and make the group ordered once gantry lag shows no "
       "retries and nothing in flight",
-      group);
+      as_shell_word(group));
 }
 
 boost::asio::awaitable<Result<Findings>> check_ordered_group(AdminQueries& admin, const MasterGroups& master,
@@ -95,7 +96,7 @@ boost::asio::awaitable<Result<Findings>> check_ordered_group(AdminQueries& admin
     findings.add(may_be_read ? Findings::State::warning : Findings::State::failed, "group " + group + " retries",
                  fmt::format("{} are stranded in {} on {}: the gRPC consumers of an ordered group do not read them",
                              count, topic, master.name),
-                 advice_on_stranded_retries(group) + "; to drop them, run gantry topic delete " + topic);
+                 advice_on_stranded_retries(group) + "; to drop them, run gantry topic delete " + as_shell_word(topic));
   }
   co_return findings;
 }

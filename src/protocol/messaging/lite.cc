@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/parse_number.h"
+#include "base/shell_word.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/codes.h"
@@ -83,8 +84,8 @@ Outcome<void> check_lite_parent(const wire::SubscriptionGroupConfig& group, std:
   if (parent == topic) return {};
   if (!parent.empty())
     return reject(v2::ILLEGAL_TOPIC, "lite group {} is bound to topic {}, not {}", name, parent, topic);
-  return reject(v2::ILLEGAL_CONSUMER_GROUP, "{0} is not a lite group: run gantry group create {0} --lite-parent {1}",
-                name, topic);
+  return reject(v2::ILLEGAL_CONSUMER_GROUP, "{} is not a lite group: run gantry group create {} --lite-parent {}", name,
+                as_shell_word(name), as_shell_word(topic));
 }
 
 Outcome<wire::LiteSubscriptionChange> subscription_change_of(const v2::SyncLiteSubscriptionRequest& request) {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/shell_word.h"
 #include "wire/codes.h"
 #include "wire/headers/offset.h"
 
@@ -27,8 +28,8 @@ void check_unordered_group(const ClientPtr& client, const std::string& group, co
   };
   Outcome<void> refusal = reject(v2::FORBIDDEN,
                                  "group {0} would receive the messages of the FIFO topic {1} out of order: run gantry "
-                                 "group create {0} --ordered, or start the proxy with --grpc-unordered {2}",
-                                 stored_name, topic, group);
+                                 "group create {3} --ordered, or start the proxy with --grpc-unordered {2}",
+                                 stored_name, topic, as_shell_word(group), as_shell_word(stored_name));
   const auto poll = std::make_shared<Poll>(route.brokers.size(), std::move(done), std::move(refusal));
   for (const messaging::BrokerQueues& broker : route.brokers) {
     const wire::QueryConsumerOffsetRequestHeader header{group, topic, 0, false, broker.name};

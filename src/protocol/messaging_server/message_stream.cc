@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "messaging/client_settings.h"
 #include "messaging/lite.h"
 #include "net/clock.h"
@@ -93,8 +94,8 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
     if (std::ranges::count(client_->peer->context().config.unordered_groups, request_->group) > 0) return;
     spdlog::warn(
         "gRPC: group {0} receives the FIFO messages of topic {1} out of order, because it is not a FIFO group; run "
-        "gantry group create {0} --ordered once gantry lag shows no retries and nothing in flight",
-        request_->group, request_->subscription.topic);
+        "gantry group create {2} --ordered once gantry lag shows no retries and nothing in flight",
+        request_->group, request_->subscription.topic, as_shell_word(request_->group));
   }
 
   void dead_letter(const Popped& message) {

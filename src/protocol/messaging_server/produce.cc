@@ -1,6 +1,7 @@
 // A producer's calls: sends, transactions and recall.
 #include <utility>
 
+#include "base/shell_word.h"
 #include "messaging/publication.h"
 #include "messaging/strict_limits.h"
 #include "messaging_server/handlers.h"
@@ -19,8 +20,9 @@ Outcome<messaging::QueueChoice> choose_queue(Client& client, const Publication& 
   if (!messaging::accepts(route, publication.type))
     return reject(v2::MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                   "TopicMessageType validate failed: topic {0} has the type {1}, and this message is {2}; see gantry "
-                  "topic update {0} --type {2}",
-                  publication.topic, v2::MessageType_Name(route.type), v2::MessageType_Name(publication.type));
+                  "topic update {3} --type {2}",
+                  publication.topic, v2::MessageType_Name(route.type), v2::MessageType_Name(publication.type),
+                  as_shell_word(publication.topic));
   if (!client.failed_broker.empty() && Clock::now() >= client.failed_until) client.failed_broker.clear();
   const std::string& key = publication.type == v2::LITE ? publication.lite_topic : publication.message_group;
   auto queue = key.empty() ? messaging::queue_by_turn(route, client.turn++, client.failed_broker)

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/invariant.h"
+#include "base/shell_word.h"
 #include "base/sweep.h"
 #include "net/endpoint.h"
 #include "queueing/mode_record.h"
@@ -219,8 +220,8 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
                      merged->name_server);
     co_return fail(Errc::not_found,
                    "topic {0} does not exist, or its broker is down (see: gantry doctor); to create it: gantry topic "
-                   "create --topic {0}",
-                   topic);
+                   "create --topic {1}",
+                   topic, as_shell_word(topic));
   }
   if (response.code != wire::response_code::kSuccess) {
     co_return std::unexpected(error_of_name_server(response, merged->name_server));

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/shell_word.h"
 #include "survey/step.h"
 
 namespace gantry::survey {
@@ -193,7 +194,7 @@ Result<std::vector<Batch>> clusters_with_topics(const RunQuery& run, const Grid&
 std::string selector_option(const Batch& batch) {
   const std::string& chosen = batch.scope.selector;
   const std::string matchers = selector_text(batch.identity);
-  return "--selector " + shell_word(chosen.empty() ? matchers : chosen + "," + matchers);
+  return "--selector " + as_shell_word(chosen.empty() ? matchers : chosen + "," + matchers);
 }
 
 }  // namespace gantry::survey

@@ -216,12 +216,6 @@ std::string selector_text(const Matchers& matchers) {
   return fmt::format("{}", fmt::join(parts, ","));
 }
 
-std::string shell_word(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string(R"('\'')") : std::string(1, c);
-  return quoted + "'";
-}
-
 std::string label_of(const Labels& labels, std::string_view name) {
   const auto found = labels.find(name);
   return found == labels.end() ? std::string() : found->second;

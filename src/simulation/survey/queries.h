@@ -86,8 +86,6 @@ std::string bare_selector(std::string_view text);
 
 std::string selector_text(const Matchers& matchers);  // as a user would type them
 
-std::string shell_word(std::string_view text);  // in quotes
-
 // The label's value, or "".
 std::string label_of(const Labels& labels, std::string_view name);
 

@@ -9,6 +9,7 @@
 #include <tuple>
 
 #include "base/list_text.h"
+#include "base/shell_word.h"
 #include "base/words.h"
 #include "simulator/report.h"
 
@@ -30,8 +31,8 @@ std::string rate_text(const ProvenRate& rate) {
 // It has placeholders for the brokers and the workload. It never sets a capacity, which is an upper bound for a pod.
 std::string init_command(const GroupResult& group, const Assumptions& assumptions) {
   return fmt::format("gantry init {} --group={} --deployment NAME --target-delay {}s",
-                     group.is_kafka ? "--bootstrap-server HOST:9092" : "--namesrv HOST:9876", shell_word(group.group),
-                     assumptions.target_s());
+                     group.is_kafka ? "--bootstrap-server HOST:9092" : "--namesrv HOST:9876",
+                     as_shell_word(group.group), assumptions.target_s());
 }
 
 // Clusters can differ in it.

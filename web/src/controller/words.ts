@@ -1,6 +1,7 @@
 // Sets and controllers in words: the verdict over all of them, what a state means. Pure.
 import { count, isKnown, plural } from '../format';
 import type { Level } from '../health';
+import { shellWord } from '../shell';
 import type { Controller, Replica, ReplicaSet, SetState } from './api';
 
 export const STATES: Record<SetState, { name: string; tone: string; help: string }> = {
@@ -88,9 +89,9 @@ export function nextSteps(set: ReplicaSet, controller: Pick<Controller, 'address
   if (alive.length > 0 && missing.length > 0)
     return [`Start ${missing.length === 1 ? 'broker' : 'the brokers'} ${named(missing)}. Broker ${named(alive)} is alive, but is not elected while its log may lack messages that another one has.`];
   if (alive.length > 0)
-    return [`Broker ${named(alive)} is in sync and alive: it becomes master within seconds. If not, run an election: gantry controller elect ${set.set} --endpoints ${controller.leader_address}`];
+    return [`Broker ${named(alive)} is in sync and alive: it becomes master within seconds. If not, run an election: gantry controller elect ${shellWord(set.set)} --endpoints ${shellWord(controller.leader_address)}`];
   const steps = [`Start ${inSync.length === 1 ? 'broker' : 'one of the brokers'} ${inSync.length > 0 ? named(inSync) : ids(set.in_sync)}: it was in sync, has every acknowledged message, and becomes master automatically.`];
   if (others.length > 0)
-    steps.push(`Only if they are permanently lost: broker ${named(others)} is alive, but messages it has not replicated would be lost. mqadmin updateControllerConfig -a ${controller.address} -k enableElectUncleanMaster -v true lets it become master; run it on every controller, and set it back to false afterwards.`);
+    steps.push(`Only if they are permanently lost: broker ${named(others)} is alive, but messages it has not replicated would be lost. mqadmin updateControllerConfig -a ${shellWord(controller.address)} -k enableElectUncleanMaster -v true lets it become master; run it on every controller, and set it back to false afterwards.`);
   return steps;
 }

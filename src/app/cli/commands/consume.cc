@@ -7,6 +7,7 @@
 #include <iomanip>
 #include <set>
 
+#include "base/shell_word.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
 #include "cli/consume_one.h"
@@ -178,7 +179,8 @@ int conclude(const ConsumeOptions& options, const ConsumeState& state) {
         "{} of {} messages were handled without a known acknowledgement: {}\n"
         "They may come again to group {}; look at the broker with: gantry doctor, at what is left with: gantry lag "
         "--topic {} --group {}",
-        state.unacknowledged, state.processed, state.why, options.group, options.topic, options.group));
+        state.unacknowledged, state.processed, state.why, options.group, as_shell_word(options.topic),
+        as_shell_word(options.group)));
     return kFailed;
   }
   if (state.acknowledged >= options.count) return kDone;

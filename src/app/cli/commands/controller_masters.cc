@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/exit_code.h"
+#include "base/shell_word.h"
 #include "cli/commands/controller_drain.h"
 #include "cli/commands/controller_switch.h"
 #include "cli/output.h"
@@ -33,7 +34,7 @@ asio::awaitable<Result<void>> wait_until_serving(const MasterOptions& options, C
     const auto set = co_await leader.read_set(options.set);
     if (set && set->master() && set->master()->id != master) {
       co_return fail(Errc::unavailable, "broker {} has replaced broker {} meanwhile; see gantry controller explain {}",
-                     set->master()->id, master, options.set);
+                     set->master()->id, master, as_shell_word(options.set));
     }
     if (set && !set->not_restored.empty())
       co_return fail(Errc::unavailable, "broker {} is elected, but it {}", master, set->not_restored);

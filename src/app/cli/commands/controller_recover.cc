@@ -7,6 +7,7 @@
 
 #include "base/exit_code.h"
 #include "base/parse_number.h"
+#include "base/shell_word.h"
 #include "cli/commands/controller_requests.h"
 #include "controller/maintenance/set_status.h"
 #include "controller/membership/backup.h"
@@ -90,17 +91,19 @@ int found_group(controller::Survivor survivor, const RecoverOptions& options) {
                       survivor.not_known_committed));
   }
   print(fmt::format(
-      "start it:         gantry controller --group {0} --self {1} --peers '{1}-{2}' --data {3}\n"
-      "                  with a controller.properties: controllerDLegerGroup (or jRaftGroupId) {0} in it, and --data "
+      "start it:         gantry controller --group {0} --self {1} --peers {4} --data {3}\n"
+      "                  with a controller.properties: controllerDLegerGroup (or jRaftGroupId) {6} in it, and --data "
       "{3} "
       "beside\n"
       "                  --properties; as it is, it starts the old group again\n"
-      "then each other:  gantry controller --join --group {0} --self NAME --peers '{1}-{2};NAME-HOST:PORT' --data "
+      "then each other:  gantry controller --join --group {0} --self NAME --peers {5} --data "
       "EMPTY\n"
       "                  gantry controller members add NAME-HOST:PORT --endpoints {2}\n"
       "then check:       gantry controller status --endpoints {2}\n"
       "                  each set gets its master when its brokers confirm it; an alert shows where you must help\n",
-      group.group, group.self, group.address, options.to));
+      as_shell_word(group.group), as_shell_word(group.self), as_shell_word(fmt::to_string(group.address)),
+      as_shell_word(options.to), as_shell_word(fmt::format("{}-{}", group.self, group.address)),
+      as_shell_word(fmt::format("{}-{};NAME-HOST:PORT", group.self, group.address)), group.group));
   return kDone;
 }
 

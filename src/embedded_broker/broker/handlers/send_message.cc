@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "base/shell_word.h"
 #include "broker/config.h"
 #include "broker/groups.h"
 #include "broker/handlers/handlers.h"
@@ -71,7 +72,7 @@ bool admit_lite_topic(BrokerContext& broker, remoting::Reply& reply, const Topic
   if (!name || broker.lite.contains(queueing::lite_queue(parent.config.topic_name, *name))) return true;
   reply.send(code::kLmqQuotaExceeded,
              fmt::format("the broker holds at most {} lite topics: run gantry topic update {} --lite-expiration TIME",
-                         broker.config.lite_topics_max, parent.config.topic_name));
+                         broker.config.lite_topics_max, as_shell_word(parent.config.topic_name)));
   return false;
 }
 

@@ -7,17 +7,12 @@
 #include <boost/json/value.hpp>
 #include <string_view>
 
+#include "base/shell_word.h"
 #include "base/words.h"
 #include "controller/elections/recommended_broker.h"
 #include "controller/metadata/log_comparison.h"
 
 namespace gantry::controller {
-
-std::string shell_quoted(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
 
 namespace {
 
@@ -62,9 +57,9 @@ Alert broker_id_limit_alert(const replication::ReplicaSet& set, const std::vecto
   if (!unused.empty()) {
     advice += fmt::format(
         "; if these offline brokers will not return, free their ids with "
-        "`mqadmin cleanBrokerMetadata -a {} -c {} -bn {} -b '{}'`",
-        net::to_string(config.own()->endpoint), shell_quoted(set.cluster_name), shell_quoted(set.broker_name),
-        fmt::join(unused, ";"));
+        "`mqadmin cleanBrokerMetadata -a {} -c {} -bn {} -b {}`",
+        as_shell_word(net::to_string(config.own()->endpoint)), as_shell_word(set.cluster_name),
+        as_shell_word(set.broker_name), as_shell_word(fmt::to_string(fmt::join(unused, ";"))));
   }
   return {"broker_id_limit", false,
           fmt::format("replica set {} uses {} of {} broker ids; new brokers are refused at the limit", set.broker_name,
@@ -79,7 +74,7 @@ Alert state_behind_alert(const replication::ReplicaSet& set, const std::vector<r
     if (broker.alive && broker.epoch > newest.epoch) newest = broker;
   }
   const std::string force =
-      fmt::format("`gantry controller elect {} --broker-id N --force`", shell_quoted(set.broker_name));
+      fmt::format("`gantry controller elect {} --broker-id N --force`", as_shell_word(set.broker_name));
   return {"state_behind_brokers", is_old,
           fmt::format("broker {} of {} is at epoch {}, but the controllers have epoch {}", newest.broker_id,
                       set.broker_name, newest.epoch, set.master_epoch),
@@ -98,7 +93,7 @@ Alert state_unconfirmed_alert(const replication::ReplicaSet& set) {
       fmt::format("start all of its brokers, and let the controllers read their roles; if that cannot happen, choose "
                   "the master with `gantry "
                   "controller elect {} --broker-id N --force`",
-                  shell_quoted(set.broker_name))};
+                  as_shell_word(set.broker_name))};
 }
 
 Alert metadata_missing_alert(std::string_view set, std::string_view slave_address, std::string_view lacked) {
@@ -157,7 +152,7 @@ Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t c
                   "acknowledging messages that it lacks",
                   set.broker_name, candidate),
       fmt::format("bring one of them back; if they are lost for good, run `gantry controller elect {} --broker-id {}`",
-                  shell_quoted(set.broker_name), candidate)};
+                  as_shell_word(set.broker_name), candidate)};
 }
 
 Alert short_log_alert(const replication::ReplicaSet& set, const ShortLog& log) {
@@ -165,7 +160,7 @@ Alert short_log_alert(const replication::ReplicaSet& set, const ShortLog& log) {
       "short_log", true, fmt::format("{} has no master: {}", set.broker_name, describe_short_log(log)),
       fmt::format("start the other brokers of its sync-state set; if they are lost for good, find the longest log "
                   "with `gantry controller explain {0}`, and run `gantry controller elect {0} --broker-id N --force`",
-                  shell_quoted(set.broker_name))};
+                  as_shell_word(set.broker_name))};
 }
 
 Alert short_master_alert(const replication::ReplicaSet& set, const ShortLog& log) {
@@ -182,7 +177,7 @@ Alert stall_alert(std::string_view set, std::int64_t confirm_offset, const std::
       stuck_slaves.empty()
           ? fmt::format("look for a silent or stale connection with `mqadmin haStatus`; a planned switch closes it: "
                         "`gantry controller elect {} --broker-id N`",
-                        shell_quoted(set))
+                        as_shell_word(set))
           : fmt::format("sends wait for broker {}; restart it, or repair its network to the master",
                         fmt::join(stuck_slaves, " and "))};
 }

@@ -42,9 +42,6 @@ struct FailoverHealth {
   std::vector<Alert> alerts;                      // Critical ones first.
 };
 
-// Brokers choose their own names, and operators paste the advice into a shell.
-std::string shell_quoted(std::string_view text);
-
 Alert import_pending_alert(const JavaStore& store, const Config& config);
 // `examples` names some of the `count` brokers. `has_sets`: this group already manages replica sets.
 Alert unknown_brokers_alert(std::size_t count, const std::vector<std::string>& examples, bool has_sets,

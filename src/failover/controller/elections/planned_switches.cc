@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "base/shell_word.h"
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/message_boundary.h"
 #include "controller/metadata/copy_time.h"
@@ -112,7 +113,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       return finish(fail(Errc::unavailable, "this controller no longer leads, and changed no role; try again"));
     finish(fail(Errc::timeout,
                 "the outcome is unknown: this controller no longer leads; see gantry controller explain {}",
-                request_.broker_name));
+                as_shell_word(request_.broker_name)));
   }
 
  private:
@@ -541,7 +542,7 @@ void PlannedSwitches::await(std::string_view broker_name, Done done) {
   if (const auto found = switches_.find(broker_name); found != switches_.end())
     return found->second->await(std::move(done));
   done(fail(Errc::timeout, "the outcome is unknown: this leader makes no switch; see gantry controller explain {}",
-            broker_name));
+            as_shell_word(broker_name)));
 }
 
 bool PlannedSwitches::in_progress(std::string_view broker_name) const {

@@ -8,6 +8,7 @@
 #include <map>
 #include <tuple>
 
+#include "base/shell_word.h"
 #include "base/words.h"
 #include "net/endpoint.h"
 
@@ -118,7 +119,7 @@ class MasterDrain {
           co_return fail(
               Errc::unavailable,
               "{}; restart that broker first, wait {} s, or run gantry controller drain --cancel --broker {}", why,
-              (conflict->at("left_ms").to_number<std::int64_t>() / 1'000) + 1, other);
+              (conflict->at("left_ms").to_number<std::int64_t>() / 1'000) + 1, as_shell_word(other));
         }
         if (!std::exchange(printed, true)) environment_.show("waiting: " + why);
       }

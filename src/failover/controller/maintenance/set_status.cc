@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/shell_word.h"
 #include "controller/elections/alerts.h"
 #include "replication/replica_set.h"
 
@@ -70,8 +71,8 @@ std::string what_is_stuck(const SetStatus& set) {
 }
 
 std::string removal_command(const SetStatus& set, std::int64_t broker_id, std::string_view controller_address) {
-  return fmt::format("mqadmin cleanBrokerMetadata -a {} -c {} -bn {} -b {}", controller_address,
-                     shell_quoted(set.cluster), shell_quoted(set.name), broker_id);
+  return fmt::format("mqadmin cleanBrokerMetadata -a {} -c {} -bn {} -b {}", as_shell_word(controller_address),
+                     as_shell_word(set.cluster), as_shell_word(set.name), broker_id);
 }
 
 std::string absent_broker_advice(const SetStatus& set, std::string_view controller_address) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/shell_word.h"
+
 namespace gantry::controller {
 
 using Step = FormationVerdict::Step;
@@ -49,8 +51,8 @@ std::string removed_text(const Config& config, raft::NodeId node) {
   return fmt::format(
       "the group {} took it in as node {} and has removed that again, before it had the group's log. It waits to be "
       "taken "
-      "in anew: gantry controller members add {} --endpoints '{}'",
-      config.group, node, own_text(config), others_text(config));
+      "in anew: gantry controller members add {} --endpoints {}",
+      config.group, node, as_shell_word(own_text(config)), as_shell_word(others_text(config)));
 }
 
 std::optional<Invitation> find_invitation(const Config& config, const Identity& own,
@@ -69,8 +71,8 @@ FormationVerdict may_form(const Config& config, const Identity& own, const std::
                           bool silent_are_gone) {
   if (config.join || own.stage == Identity::Stage::joining) {
     return {Step::wait, fmt::format("waits until the group {} takes it in: gantry controller members add {} "
-                                    "--endpoints '{}'",
-                                    config.group, own_text(config), others_text(config))};
+                                    "--endpoints {}",
+                                    config.group, as_shell_word(own_text(config)), as_shell_word(others_text(config)))};
   }
   std::string silent;
   for (const Peer& peer : config.peers) {
@@ -96,8 +98,8 @@ FormationVerdict may_form(const Config& config, const Identity& own, const std::
               fmt::format("according to {}, the data directory of {} was replaced or removed. The node has lost its "
                           "voting record and cannot rejoin under its old ID. Mount the original volume or, if it is "
                           "lost, give the node a new ID: gantry "
-                          "controller members replace {} --endpoints '{}'",
-                          peer.name, config.self, config.self, others_text(config))};
+                          "controller members replace {} --endpoints {}",
+                          peer.name, config.self, as_shell_word(config.self), as_shell_word(others_text(config)))};
     }
   }
   if (!silent.empty() && !silent_are_gone) {

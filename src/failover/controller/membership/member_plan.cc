@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 
+#include "base/shell_word.h"
 #include "controller/raft_log/replicated_log.h"
 #include "net/endpoint.h"
 #include "raft/membership.h"
@@ -199,9 +200,9 @@ std::string how_to_start(const Config& config, const MemberPlan::Newcomer& newco
     if (peer.name != newcomer.name) peers += fmt::format("{}-{};", peer.name, net::to_string(peer.endpoint));
   }
   return fmt::format(
-      "start it first, it waits to be taken in: gantry controller --join --group {} --self {} --peers "
-      "'{}{}-{}'",
-      config.group, newcomer.name, peers, newcomer.name, newcomer.address);
+      "start it first, it waits to be taken in: gantry controller --join --group {} --self {} --peers {}",
+      as_shell_word(config.group), as_shell_word(newcomer.name),
+      as_shell_word(fmt::format("{}{}-{}", peers, newcomer.name, newcomer.address)));
 }
 
 bool is_alive(const raft::MemberStatus& member) { return member.silent_ticks && *member.silent_ticks <= kAliveTicks; }

@@ -8,6 +8,7 @@
 #include <cctype>
 #include <utility>
 
+#include "base/shell_word.h"
 #include "controller/membership/founding.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
@@ -57,8 +58,9 @@ TwinVerdict judge_twin(const Config& config, const Identity& own, const Instance
     return {Step::wait,
             fmt::format("the group knows {} (node {}) at {}, where {}; this one is at {}, with its directory. It takes "
                         "no part: its peers would not find it, and the directory may be a copy. Start it at {}, or, to "
-                        "move it, with an empty directory, and then: gantry controller members replace {}-{}",
-                        config.self, node, recorded, heard, here, recorded, config.self, here)};
+                        "move it, with an empty directory, and then: gantry controller members replace {}",
+                        config.self, node, recorded, heard, here, recorded,
+                        as_shell_word(fmt::format("{}-{}", config.self, here)))};
   }
   return {Step::alone, fmt::format("at {}, its own address, {}: do its peers reach it there? A second process with a "
                                    "copy of its directory would not be noticed",

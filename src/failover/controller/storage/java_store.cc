@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <vector>
 
+#include "base/shell_word.h"
+
 namespace gantry::controller {
 
 namespace {
@@ -38,9 +40,9 @@ std::string import_advice(const Config& config) {
   return fmt::format(
       "with the Java controllers running (if they are stopped and Gantry never managed these brokers, stop Gantry "
       "and start them again), run "
-      "`gantry controller import --from '{0}' --endpoints '{0}' --namesrv NAMESRV_HOST:9876` and follow its prompts; "
+      "`gantry controller import --from {0} --endpoints {0} --namesrv NAMESRV_HOST:9876` and follow its prompts; "
       "see docs/failover/controller-migration.md",
-      fmt::to_string(fmt::join(addresses, ";")));
+      as_shell_word(fmt::to_string(fmt::join(addresses, ";"))));
 }
 
 }  // namespace gantry::controller

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/shell_word.h"
 #include "net/clock.h"
 #include "proxy/discovery/broker_directory.h"
 #include "proxy/protocol/responses.h"
@@ -201,7 +202,8 @@ std::string NameService::why_none(const std::string& topic, const routing::Desti
   if (std::ranges::find(all, destination.cluster, &routing::Queues::cluster) != all.end())
     return "the topic has no queues on these brokers";
   if (hidden) return "the topic does not exist there, or another cluster's broker of the same name hides it";
-  return fmt::format("the topic does not exist there: gantry topic create {} -n {}", topic, name_servers);
+  return fmt::format("the topic does not exist there: gantry topic create {} -n {}", as_shell_word(topic),
+                     as_shell_word(name_servers));
 }
 
 asio::awaitable<Result<Explanation>> NameService::explain(std::string topic, std::int32_t code, wire::Fields headers,

@@ -153,7 +153,7 @@ def test_the_table_says_what_it_rests_on(url):
     flags = ["--selector", '{env="apache"}', "--cluster-label=env", "--queues=8", "--startup=45s", "--target-delay=2m"]
     text = survey(url, *flags).stdout
     assert text.startswith("1 group from Prometheus at 127.0.0.1") and "would have saved at least" in text
-    for expected in ("apache   mailer", "not a pod", "starts in 45 s", "--group='mailer'", "--target-delay 120s"):
+    for expected in ("apache   mailer", "not a pod", "starts in 45 s", "--group=mailer ", "--target-delay 120s"):
         assert expected in text
     assert "--queues" not in text
 

@@ -64,7 +64,7 @@ def apply_for_id(node, broker_id, names=SET):
 def test_java_data_is_reported_until_it_is_imported(tmp_path, folder, kind):
     (tmp_path / "store" / folder).mkdir(parents=True)
     checked = gantry.command("controller", "--check", "--properties", write_properties(tmp_path, "127.0.0.1:9878"))
-    assert "gantry controller import --from '127.0.0.1:9878' --endpoints '127.0.0.1:9878'" in checked.stderr
+    assert "gantry controller import --from 127.0.0.1:9878 --endpoints 127.0.0.1:9878" in checked.stderr
     assert "ok" not in checked.stdout.splitlines()
 
     with running(tmp_path) as (node, http):

@@ -85,7 +85,7 @@ TEST_F(MasterDrainTest, OnlyAnAbsentIdThatIsNotSupersededIsNamed) {
   SetStatus& set = sets["a"];
   set.replicas[2].alive = set.replicas[2].in_sync = false;
   set.replicas.push_back({4, "h4:1", true, true});
-  EXPECT_THAT(absent_broker_advice(set, "c:1"), testing::EndsWith("cleanBrokerMetadata -a c:1 -c 'c' -bn 'a' -b 3"));
+  EXPECT_THAT(absent_broker_advice(set, "c:1"), testing::EndsWith("cleanBrokerMetadata -a c:1 -c c -bn a -b 3"));
   set.replicas[3].address = "h3:1";
   EXPECT_EQ(absent_broker_advice(set, "c:1") + what_is_stuck(set), "");
 }

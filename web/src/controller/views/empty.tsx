@@ -1,4 +1,5 @@
 // No brokers registered: what to do next.
+import { shellWord } from '../../shell';
 import type { Controller } from '../api';
 
 export function Empty({ controller: c }: { controller: Controller }) {
@@ -22,7 +23,7 @@ export function Empty({ controller: c }: { controller: Controller }) {
           <pre tabIndex={0}>{`enableControllerMode=true\ncontrollerAddr=${addresses}\nallAckInSyncStateSet=true\nminInSyncReplicas=2`}</pre>
           These settings keep every acknowledged message. Use three brokers per set: with two, sends fail while one is down.
         </li>
-        <li>Check the leader: <code>gantry controller status --endpoints '{addresses}'</code></li>
+        <li>Check the leader: <code>gantry controller status --endpoints {shellWord(addresses)}</code></li>
         <li>Still empty? Brokers must reach every controller at these addresses. Check their <code>broker.log</code> for errors.</li>
       </ol>
     </section>

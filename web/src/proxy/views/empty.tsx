@@ -1,4 +1,5 @@
 // No client has asked for anything yet: what to do next.
+import { shellWord } from '../../shell';
 import type { Proxy } from '../api';
 
 export function Empty({ proxy }: { proxy: Proxy }) {
@@ -12,7 +13,7 @@ export function Empty({ proxy }: { proxy: Proxy }) {
           Give a client this proxy as its name server, and change nothing else:
           <pre tabIndex={0}>{`producer.setNamesrvAddr("${location.hostname}:${port}");`}</pre>
         </li>
-        <li>Or try it without writing code: <code>mqadmin topicList -n {location.hostname}:{port}</code></li>
+        <li>Or try it without writing code: <code>mqadmin topicList -n {shellWord(`${location.hostname}:${port}`)}</code></li>
         <li>Still empty? The client must reach port {port} here, and the advertised address: see <code>--advertise</code>.</li>
       </ol>
     </section>

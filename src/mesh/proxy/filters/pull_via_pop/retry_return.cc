@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "base/shell_word.h"
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
 #include "pull_via_pop/returned_retries.h"
 #include "queueing/member_id.h"
@@ -152,7 +153,7 @@ void RetryReturn::give_up(Entry& entry, std::string_view reason) {
   entry.second.is_busy = false;
   if (entry.second.has_messages && context_.is_open() && log_limit_.admit()) {
     spdlog::warn("proxy: group {}: cannot return the messages of {}: {:?}; see gantry doctor --pull-via-pop {}", group_,
-                 entry.first.topic, reason, group_);
+                 entry.first.topic, reason, as_shell_word(group_));
   }
 }
 
