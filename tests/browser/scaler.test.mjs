@@ -216,7 +216,7 @@ describe('the page of a real gantry scaler', () => {
     assert.equal(await page.getByRole('columnheader', { name: 'Lag' }).getAttribute('aria-sort'), 'descending');
     await page.getByLabel('Error').check();
     await until('the errors', async () => (await page.getByTestId('trigger').count()) === 4);
-    await page.getByRole('button', { name: 'object-0007' }).click();
+    await page.getByRole('button', { name: 'team-7/object-0007', exact: true }).click();
     await page.getByTestId('details').waitFor();
     await page.getByRole('searchbox').pressSequentially(' lagThreshold ');
     await page.goBack();
