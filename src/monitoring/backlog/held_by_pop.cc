@@ -12,6 +12,7 @@ std::int64_t Held::messages() const {
 
 std::int64_t guess_missing(const Held& held) {
   if (held.missing == 0) return held.delivered_since > 0 && held.messages() == 0 ? 1 : 0;
+  if (held.queued > 0 && held.messages() == 0) return held.missing - held.queued + 1;
   return held.missing * std::max<std::int64_t>(1, held.messages() / std::max<std::int64_t>(1, held.counted));
 }
 

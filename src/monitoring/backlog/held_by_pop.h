@@ -18,6 +18,7 @@ struct Held {
   std::optional<Gap> gap{};          // Set if other consumers may hold any number.
   std::int64_t delivered_since = 0;  // The most messages that can have been delivered after the reports.
   std::int64_t unusual_since = 0;    // Of these: those that the group cannot be expected to have finished.
+  std::int64_t queued = 0;           // Of the missing: those whose requests have only not had their turn.
 
   std::int64_t messages() const;
 };
@@ -26,8 +27,8 @@ struct Held {
 // Without `is_complete`, the number in flight stays unknown.
 std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, std::vector<QueueReading>& queues);
 
-// What the missing consumers are taken to hold: as many as the others on average, and at least one each. It is also one
-// if the reports show nothing, but are older than a delivery.
+// What the missing consumers are taken to hold: as many as the others on average, and at least one each. If the reports
+// show nothing, the queued consumers hold one together. It is also one if such reports are older than a delivery.
 std::int64_t guess_missing(const Held& held);
 // The part of that guess which only keeps the group active, and which no reported message supports.
 std::int64_t nominal_guess(const Held& held);

@@ -68,6 +68,7 @@ class HeldCount {
     }
     (held_.counted == 0 ? held_.uncounted : held_.missing) += queued_;
     if (held_.counted == 0) return std::move(held_);
+    held_.queued = queued_;
     deliveries_.confirm(held_.messages() + guess_missing(held_), oldest_report_);
     held_.delivered_since = deliveries_.since(oldest_report_).value_or(0);
     held_.unusual_since = deliveries_.unusual_since(oldest_report_);

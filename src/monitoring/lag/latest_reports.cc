@@ -14,6 +14,8 @@ namespace gantry::lag {
 namespace {
 
 constexpr std::chrono::seconds kReportIntervalMin{1};  // For one member, in a server.
+// If the brokers' slots are too few for all requests, this spreads them over the members and not only over the groups.
+constexpr std::chrono::seconds kReportDueAfter{20};
 
 // A Java client's settings are most of its report.
 rocketmq::ReceivedReport trimmed_report(const rocketmq::ReceivedReport& report, rocketmq::ReportKind kind) {
@@ -82,6 +84,7 @@ class LatestReports::Group : public GroupReports, public std::enable_shared_from
       if (member.is_wanted || (member.tried_at && now - *member.tried_at < age_min)) continue;
       member.is_wanted = true;
       query.members.push_back(id);
+      if (member.report) query.can_wait_until[id] = member.report->requested_at + kReportDueAfter;
     }
     if (query.members.empty()) return;
     std::ranges::stable_sort(query.members, {}, [this](const std::string& id) { return members.at(id).tried_at; });

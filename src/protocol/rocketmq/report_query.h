@@ -4,6 +4,7 @@
 #include <chrono>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -41,6 +42,8 @@ struct ReportQuery {
   bool needs_all_brokers = false;         // If a report covers only one broker, the others are asked too.
   // Whether every queue that the group subscribes to has an offset, if the caller has read them all.
   std::optional<bool> has_all_offsets;
+  // By member: until when its last report is good enough that its request waits for those of members without one.
+  std::map<std::string, std::chrono::steady_clock::time_point> can_wait_until{};
 };
 
 struct NoReport {

@@ -90,6 +90,8 @@ void ReportRounds::queue(const RoundPtr& round, const std::string& member, const
   const bool is_urgent = query.kind == ReportKind::held;
   ReportTurns::Target target{
       is_urgent ? query.group : query.group + " status", {}, responding_process(member), open.retry, is_urgent};
+  if (const auto until = query.can_wait_until.find(member); until != query.can_wait_until.end())
+    target.due_at = until->second;
   for (const MemberList& list : query.lists) {
     if (only == nullptr ? list.find(member) != nullptr : &list == only) target.brokers.push_back(list.address);
   }

@@ -1,6 +1,7 @@
 #include "rocketmq/report_turns.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 
 #include "base/sweep.h"
@@ -8,7 +9,7 @@
 namespace gantry::rocketmq {
 
 void ReportTurns::add(Id id, const Target& target) {
-  Queued request{id, {}, target.process, target.retry};
+  Queued request{id, {}, target.process, target.retry, target.due_at};
   for (const std::string& address : target.brokers) {
     sweep_before_insert(brokers_, address, [](const Broker& old) { return old.queued == 0; });
     request.brokers.push_back(brokers_.try_emplace(address).first);
@@ -17,7 +18,9 @@ void ReportTurns::add(Id id, const Target& target) {
   const auto [named, is_new] = groups_.try_emplace(target.group);
   if (is_new) named->second = rotation_.insert(rotation_.end(), Group{target.group, {}, target.is_urgent});
   std::list<Queued>& queue = named->second->queue;
-  places_[id] = {named->second, queue.insert(queue.end(), std::move(request))};
+  const auto is_earlier = [&](const Queued& other) { return other.due_at <= target.due_at; };
+  const auto place = std::find_if(queue.rbegin(), queue.rend(), is_earlier).base();
+  places_[id] = {named->second, queue.insert(place, std::move(request))};
 }
 
 bool ReportTurns::remove(Id id) {
@@ -54,17 +57,21 @@ std::optional<ReportTurns::Turn> ReportTurns::admit(Queued& request, ReportGate&
 std::optional<ReportTurns::Turn> ReportTurns::next(ReportGate& gate, ReportGate::Time now) {
   for (auto& entry : brokers_) entry.second.is_full = false;
   std::erase_if(last_until_, [now](const auto& entry) { return entry.second <= now; });
-  const bool prefers_urgent = turns_ % 4 != 3;
-  auto turn = next_among(prefers_urgent ? Rank::urgent : Rank::ordinary, gate, now);
-  if (!turn) turn = next_among(prefers_urgent ? Rank::ordinary : Rank::urgent, gate, now);
+  std::array ranks{Rank::urgent, Rank::early, Rank::ordinary};
+  if (turns_ % 4 == 3) ranks = {Rank::ordinary, Rank::urgent, Rank::early};
+  std::optional<Turn> turn;
+  for (const Rank rank : ranks) {
+    if (!turn) turn = next_among(rank, gate, now);
+  }
   if (!turn && !last_until_.empty()) turn = next_among(Rank::timed_out, gate, now);
   if (turn) ++turns_;
   return turn;
 }
 
-ReportTurns::Rank ReportTurns::rank_of(const Group& group) const {
+ReportTurns::Rank ReportTurns::rank_of(const Group& group, ReportGate::Time now) const {
   if (last_until_.contains(group.name)) return Rank::timed_out;
-  return group.is_urgent ? Rank::urgent : Rank::ordinary;
+  if (!group.is_urgent) return Rank::ordinary;
+  return group.queue.front().due_at <= now ? Rank::urgent : Rank::early;
 }
 
 std::optional<ReportTurns::Turn> ReportTurns::next_among(Rank rank, ReportGate& gate, ReportGate::Time now) {
@@ -72,7 +79,7 @@ std::optional<ReportTurns::Turn> ReportTurns::next_among(Rank rank, ReportGate& 
   const auto may_send = [](const auto& entry) { return entry.second.queued > 0 && !entry.second.is_full; };
   std::set<std::string_view> busy_processes;
   for (auto group = rotation_.begin(); group != rotation_.end() && std::ranges::any_of(brokers_, may_send); ++group) {
-    if (rank_of(*group) != rank) continue;
+    if (rank_of(*group, now) != rank) continue;
     int tried = 0;
     for (Queued& request : group->queue) {
       if (++tried > kTriedMax) break;

@@ -1,5 +1,6 @@
 // Decides which queued request for a report is sent next, and through which broker. Groups take turns, so a large or
-// stalled group delays another by one request at a time. It has no clock and no sockets.
+// stalled group delays another by one request at a time. Requests that can wait give way, or the frequent readings of
+// small groups would leave a large one too few turns. It has no clock and no sockets.
 #pragma once
 
 #include <cstdint>
@@ -20,11 +21,12 @@ class ReportTurns {
   using Id = std::uint64_t;
 
   struct Target {
-    std::string group;                 // Its requests are sent in their order, as far as their processes are free.
+    std::string group;                 // Its requests are sent as they are due, as far as their processes are free.
     std::vector<std::string> brokers;  // The addresses that reach the member; at least one.
     std::string process;               // That responds.
     ReportGate::Retry retry = ReportGate::Retry::after_suspension;
-    bool is_urgent = false;  // A lag depends on it. Together, such groups get three turns of four.
+    bool is_urgent = false;     // A lag depends on it. Together, such groups get three turns of four.
+    ReportGate::Time due_at{};  // Until then, an urgent request gives way to those that are due.
   };
   struct Turn {
     Id id = 0;
@@ -56,13 +58,14 @@ class ReportTurns {
     std::vector<Brokers::iterator> brokers;
     std::string process;
     ReportGate::Retry retry = ReportGate::Retry::after_suspension;
+    ReportGate::Time due_at{};
   };
   struct Group {
     std::string name;
     std::list<Queued> queue;
     bool is_urgent = false;
   };
-  enum class Rank { urgent, ordinary, timed_out };
+  enum class Rank { urgent, early, ordinary, timed_out };
   struct Place {
     std::list<Group>::iterator group;
     std::list<Queued>::iterator request;
@@ -71,7 +74,7 @@ class ReportTurns {
   std::optional<Turn> admit(Queued& request, ReportGate& gate, ReportGate::Time now,
                             std::set<std::string_view>& busy_processes);
 
-  Rank rank_of(const Group& group) const;
+  Rank rank_of(const Group& group, ReportGate::Time now) const;
   std::optional<Turn> next_among(Rank rank, ReportGate& gate, ReportGate::Time now);
 
   Brokers brokers_;

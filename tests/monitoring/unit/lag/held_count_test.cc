@@ -139,6 +139,16 @@ TEST_F(HeldCountTest, NewMembersAreExtrapolatedUnlessTheyAreTheMajority) {
   EXPECT_TRUE(read(5).gap);
 }
 
+TEST_F(HeldCountTest, QueuedMembersOfAnIdleGroupOnlyKeepItActive) {
+  for (int i = 0; i < 6; ++i) report(std::to_string(i), 0);
+  for (int i = 6; i < 11; ++i) group_.members[std::to_string(i)].absent_at = now_;
+  const Held idle = read(5);
+  EXPECT_EQ(guess_missing(idle), 1);
+  EXPECT_EQ(nominal_guess(idle), 1);
+  report("0", 1);
+  EXPECT_EQ(guess_missing(read(5)), 5) << "each may have one long job";
+}
+
 TEST_F(HeldCountTest, MembersThatJoinedWhileTheBrokerWasUnreachableMayHoldItsDeliveries) {
   deliveries_.add({}, 1, now_ += seconds(15));
   group_.members["new"].absent_at = now_;

@@ -50,6 +50,26 @@ TEST_F(ReportTurnsTest, UrgentGroupsGetThreeTurnsOfFourHoweverManyOthersWait) {
   EXPECT_THAT(order, testing::ElementsAre(100, 101, 102, 0, 103, 104, 105, 1, 2));
 }
 
+TEST_F(ReportTurnsTest, RequestsThatCanWaitGiveWayUntilTheyAreDue) {
+  const auto add_urgent = [&](ReportTurns::Id id, const char* group, int due_in_s) {
+    const auto due_at = now_ + std::chrono::seconds(due_in_s);
+    turns_.add(id, {.group = group, .brokers = {"a"}, .process = "process", .is_urgent = true, .due_at = due_at});
+  };
+  const auto next = [&] {
+    respond("process");
+    return turns_.next(gate_, now_).value().id;
+  };
+  add_urgent(0, "small", 5);
+  add_urgent(1, "large", 20);
+  for (const ReportTurns::Id id : {2U, 3U, 4U}) add_urgent(id, "large", 0);
+  EXPECT_EQ(next(), 2U);
+  EXPECT_EQ(next(), 3U);
+  now_ += std::chrono::seconds(5);
+  EXPECT_EQ(next(), 0U);
+  EXPECT_EQ(next(), 4U);
+  EXPECT_EQ(next(), 1U) << "a free slot is used at once";
+}
+
 TEST_F(ReportTurnsTest, EveryBrokersPlacesAreUsedAndTheNearestFirst) {
   for (const char* process : {"1", "1", "2", "3", "4", "5"}) add("g", process, {"a", "b"});
   turns_.on_response("a", std::chrono::seconds(1));
