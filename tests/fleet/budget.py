@@ -11,6 +11,7 @@ from .record import READERS
 CYCLE_S = 15
 REFRESH_S = 30
 LONG_POLL_S = 25
+UNNAMED_TOPIC_S = 25
 POLLS_PER_S = 2
 SHORT_LIST_BYTES, LIST_BYTES_PER_TRIGGER = 12_500, 500  # Only such a list of groups is read around each long poll.
 SCANS_PER_READING = 64
@@ -47,8 +48,9 @@ def _reading(group):
 
 
 def _first_reading(group):
-    """What it adds: the check of all offsets before a Java consumer is asked, and the first reports."""
+    """What it adds: the check of all offsets before a Java consumer is asked, and the members' first reports."""
     requests = _times(len(group.brokers), {codes.GET_CONSUME_STATS: len(group.topics), codes.QUERY_CONSUMER_OFFSET: 1})
+    requests[codes.GET_CONSUMER_CONNECTION_LIST] = 1
     requests[codes.GET_CONSUMER_RUNNING_INFO] = min(16, len(group.members))
     return requests
 
@@ -84,6 +86,9 @@ def _of_scaler(fleet, record):
         calls = 2 if reading.end - reading.start > 2 else 1  # KEDA's second call reuses a reading for 2 s.
         allowed += _times(calls * len(reading.topics), _reading(fleet.groups[reading.group]))
         allowed[codes.GET_BROKER_CLUSTER_INFO] += len(reading.topics)
+    for group in (it for it in fleet.scaled_groups if it.members):  # They show which topics the trigger omits.
+        unnamed = len(group.topics) - len(group.trigger.topics)
+        allowed += _times(unnamed * (record.seconds / UNNAMED_TOPIC_S + 1), _reading(group))
     for group in (it for it in fleet.scaled_groups if not it.members):
         allowed += _times(len(group.trigger.topics), _push_activation(fleet, record, group))
     return allowed

@@ -239,9 +239,14 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker_either_way(Adm
     if (!direct->failed || !rocketmq::is_refusal(*direct->failed)) co_return std::move(*direct);
   }
   broker.address = rocketmq::behind_endpoint(address, broker.name);
-  BrokerPart part = co_await read_broker(admin, broker, query);
   // A denial can be about this group alone, and it is the better explanation if neither way works.
   const bool was_denied = direct && direct->failed->code == Errc::permission_denied;
+  if (was_denied) {  // One request shows whether the user has a consumer's rights.
+    const MessageQueue first{broker.name, 0, query.topic};
+    const auto committed = co_await admin.committed(broker.address, query.group, first);
+    if (!committed && committed.error().code == Errc::permission_denied) co_return std::move(*direct);
+  }
+  BrokerPart part = co_await read_broker(admin, broker, query);
   if (part.failed && was_denied) co_return std::move(*direct);
   if (direct && !was_denied && client_endpoints_.size() < kBrokersRememberedMax)
     client_endpoints_[address] = now + kEndpointRememberedFor;
