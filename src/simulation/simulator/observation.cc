@@ -100,6 +100,7 @@ void forget_waits(Outcome& outcome) {
   outcome.miss_cause.clear();
   outcome.peak_lag = 0;
   for (Sample& sample : outcome.samples) sample.oldest_age_ms = sample.lag = std::nullopt;
+  for (Sample& peak : outcome.peaks) peak.oldest_age_ms = peak.lag = std::nullopt;
 }
 
 std::string saving_text(const Outcome& real, const Outcome& predicted, bool is_bound) {

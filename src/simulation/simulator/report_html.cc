@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <functional>
 #include <span>
 
 #include "simulator/html.h"
@@ -22,7 +21,7 @@ body { max-width: 1400px; margin: 24px auto; padding: 0 20px; }
 h1 { font-size: 22px; } h2 { font-size: 17px; margin: 0; } h3 { font-size: 13px; margin: 12px 0 0; }
 p { margin: 2px 0; opacity: .8; } p, h2 { overflow-wrap: anywhere; }
 p.headline { font-size: 18px; font-weight: 600; opacity: 1; margin-bottom: 12px; }
-.summary { overflow-x: auto; margin: 20px 0; }
+.summary { overflow-x: auto; margin: 20px 0; } p + main { margin-top: 8px; }
 table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; }
 th { font-size: 12px; } th, td { padding: 6px 10px; text-align: right; border-bottom: 1px solid #8884; }
 th:first-child, td:first-child { text-align: left; }
@@ -62,11 +61,43 @@ constexpr std::array kCharts = {
     Chart{"Lag in messages", "#d9730d", false, [](const Sample& s) { return s.lag; }},
 };
 
+const std::vector<Sample>& charted(const Outcome& outcome) {
+  return outcome.peaks.empty() ? outcome.samples : outcome.peaks;
+}
+
+struct Tick {
+  double part;  // of the time axis, from 0 to 1
+  std::string label;
+};
+
+// Up to six round times, all in one unit.
+std::vector<Tick> elapsed_ticks(std::int64_t end_ms) {
+  struct Step {
+    std::int64_t count;
+    std::int64_t unit_ms;
+    const char* unit;
+  };
+  constexpr std::int64_t kStepsMax = 5, kMinuteMs = 60'000, kHourMs = 60 * kMinuteMs, kDayMs = 24 * kHourMs;
+  std::vector<Step> steps;
+  for (const int count : {1, 2, 5, 10, 15, 30}) steps.push_back({count, 1'000, "s"});
+  for (const int count : {1, 2, 5, 10, 15, 30}) steps.push_back({count, kMinuteMs, "min"});
+  for (const int count : {1, 2, 3, 6, 12}) steps.push_back({count, kHourMs, "h"});
+  steps.push_back({(end_ms / kDayMs / (kStepsMax + 1)) + 1, kDayMs, "d"});
+  const Step step =
+      *std::ranges::find_if(steps, [&](const Step& one) { return end_ms / (one.count * one.unit_ms) <= kStepsMax; });
+  std::vector<Tick> ticks;
+  for (std::int64_t count = 0; count * step.unit_ms <= end_ms; count += step.count) {
+    ticks.push_back({static_cast<double>(count * step.unit_ms) / static_cast<double>(end_ms),
+                     fmt::format("{} {}", count, step.unit)});
+  }
+  return ticks;
+}
+
 // A round number at or above every policy's values; nothing if there are none.
 std::optional<double> axis_top(const Chart& chart, const std::vector<Outcome>& outcomes) {
   std::optional<double> peak;
   for (const Outcome& outcome : outcomes) {
-    for (const Sample& sample : outcome.samples) peak = std::max(peak, chart.value(sample));
+    for (const Sample& sample : charted(outcome)) peak = std::max(peak, chart.value(sample));
     if (chart.shows_target && outcome.target_ms) peak = std::max(peak.value_or(0), *outcome.target_ms / 1'000 * 1.15);
   }
   if (!peak) return std::nullopt;
@@ -100,18 +131,17 @@ std::string line_path(const Chart& chart, std::span<const Sample> samples, doubl
   return path;
 }
 
-// Without the lines and the closing tag. `time_at` labels a part of the time axis, from 0 to 1.
-std::string chart_axes(const Chart& chart, const Outcome& outcome, double top,
-                       const std::function<std::string(double)>& time_at) {
+// Without the lines and the closing tag.
+std::string chart_axes(const Chart& chart, const Outcome& outcome, double top, const std::vector<Tick>& ticks) {
   std::string svg = fmt::format(R"(<h3>{0}</h3><svg viewBox="0 0 520 130" role="img" aria-label="{0}">)", chart.title);
   for (const double part : {0.0, 0.5, 1.0}) {
     svg += fmt::format(R"(<line x1="{0}" x2="{1}" y1="{2}" y2="{2}"/>)"
                        R"(<text x="{0}" y="{2}" dx="-6" dy="4" text-anchor="end">{3}</text>)",
                        kPlotLeft, kPlotLeft + kPlotWidth, kPlotBottom - part * kPlotHeight, axis_label(part * top));
   }
-  for (const double part : {0.0, 0.25, 0.5, 0.75, 1.0}) {
+  for (const auto& [part, label] : ticks) {
     svg += fmt::format(R"(<text x="{}" y="125" text-anchor="{}">{}</text>)", kPlotLeft + part * kPlotWidth,
-                       part == 1 ? "end" : "middle", time_at(part));
+                       part == 1 ? "end" : "middle", label);
   }
   if (chart.shows_target && outcome.target_ms) {
     const double target_s = *outcome.target_ms / 1'000;
@@ -123,11 +153,15 @@ std::string chart_axes(const Chart& chart, const Outcome& outcome, double top,
 }
 
 std::string chart_line(const Chart& chart, const Outcome& outcome, double top, std::string_view color) {
-  return fmt::format(R"(<path stroke="{}" d="{}"/>)", color, line_path(chart, outcome.samples, top));
+  return fmt::format(R"(<path stroke="{}" d="{}"/>)", color, line_path(chart, charted(outcome), top));
 }
 
 bool has_values(const Chart& chart, const Outcome& outcome) {
-  return std::ranges::any_of(outcome.samples, [&](const Sample& sample) { return chart.value(sample).has_value(); });
+  return std::ranges::any_of(charted(outcome), [&](const Sample& sample) { return chart.value(sample).has_value(); });
+}
+
+bool ends_with_uncommitted(const Outcome& outcome) {
+  return outcome.samples.back().lag.value_or(0) >= charted(outcome).back().lag.value_or(0) + 1;
 }
 
 // Leaves out the columns without any value.
@@ -142,7 +176,13 @@ std::string summary_table(const std::vector<Outcome>& outcomes) {
     }
     table += "</tr>\n";
   }
-  return table + "</table></div>";
+  table += "</table></div>";
+  if (std::ranges::any_of(outcomes, ends_with_uncommitted)) {
+    table +=
+        "<p>The peak lag and its chart count the messages that wait for a consumer. The final lag, like the lag that "
+        "a trigger reads, also counts those that are being handled or wait for a commit.</p>\n";
+  }
+  return table;
 }
 
 std::string page_head(std::string_view title, std::string_view heading, const std::vector<std::string>& paragraphs,
@@ -159,14 +199,12 @@ std::string page_head(std::string_view title, std::string_view heading, const st
 std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
                         const std::string& headline) {
   std::string page = page_head("Gantry policy simulation", "Policy simulation", paragraphs, headline);
-  page += summary_table(outcomes) + "<main>\n";
+  page += summary_table(outcomes) + "<p>The charts show the highest value of each interval.</p>\n<main>\n";
   std::array<std::optional<double>, kCharts.size()> tops;
   std::ranges::transform(kCharts, tops.begin(), [&](const Chart& chart) { return axis_top(chart, outcomes); });
   for (const Outcome& outcome : outcomes) {
     page += fmt::format("<section><h2>{}</h2>\n", escape_html(outcome.name));
-    const auto elapsed = [&](double part) {
-      return duration_text(part * static_cast<double>(outcome.samples.back().at_ms) / 1'000);
-    };
+    const std::vector<Tick> elapsed = elapsed_ticks(outcome.samples.back().at_ms);
     for (std::size_t i = 0; i < kCharts.size(); ++i) {
       if (!has_values(kCharts[i], outcome)) continue;
       page += chart_axes(kCharts[i], outcome, *tops[i], elapsed);
@@ -188,6 +226,8 @@ std::string observation_html(const std::string& workload, const std::vector<std:
     return times_ms.back() - times_ms.front() < kDayMs ? fmt::format("{:%H:%M}", time)
                                                        : fmt::format("{:%b %d %H:%M}", time);
   };
+  std::vector<Tick> ticks;
+  for (const double part : {0.0, 0.25, 0.5, 0.75, 1.0}) ticks.push_back({part, time_of_day(part)});
   std::string page = page_head(workload, workload, paragraphs, headline) + summary_table(outcomes);
   page += "<p class=\"legend\">";
   for (const Outcome& one : outcomes)
@@ -196,7 +236,7 @@ std::string observation_html(const std::string& workload, const std::vector<std:
   for (const Chart& chart : kCharts) {
     const auto top = axis_top(chart, outcomes);
     if (!top) continue;
-    page += "<section>" + chart_axes(chart, outcomes.back(), *top, time_of_day);
+    page += "<section>" + chart_axes(chart, outcomes.back(), *top, ticks);
     for (const Outcome& outcome : outcomes) {
       // The arrivals are the same for all.
       const bool repeats = &chart == kCharts.data() && &outcome != outcomes.data();

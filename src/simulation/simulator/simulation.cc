@@ -32,9 +32,22 @@ class Recorder {
   void add_decision(std::int32_t replicas_before, const Sample& sample) {
     if (sample.replicas != replicas_before) ++outcome.scale_events;
     outcome.peak_replicas = std::max(outcome.peak_replicas, sample.replicas);
-    if (sample.at_ms < next_sample_ms_) return;
-    outcome.samples.push_back(sample);
-    next_sample_ms_ = std::min(end_ms_, next_sample_ms_ + sample_period_ms_);
+    if (sample.at_ms >= next_sample_ms_) {
+      outcome.samples.push_back(sample);
+      outcome.peaks.push_back({.at_ms = sample.at_ms});
+      next_sample_ms_ = std::min(end_ms_, next_sample_ms_ + sample_period_ms_);
+    }
+    add_moment({.rate = sample.rate, .oldest_age_ms = sample.oldest_age_ms, .replicas = sample.replicas});
+  }
+
+  // Adds values that occurred since the last sample.
+  void add_moment(const Sample& moment) {
+    Sample& peak = outcome.peaks.back();
+    peak.rate = std::max(peak.rate, moment.rate);
+    peak.lag = std::max(peak.lag, moment.lag);
+    peak.oldest_age_ms = std::max(peak.oldest_age_ms, moment.oldest_age_ms);
+    peak.replicas = std::max(peak.replicas, moment.replicas);
+    outcome.peak_lag = std::max(outcome.peak_lag, moment.lag.value_or(0));
   }
 
   void count_replica_time(std::int32_t replicas, std::int64_t duration_ms) {
@@ -91,7 +104,6 @@ class Simulation {
       if (model_.is_due() || model_.now_ms() >= recorder_.next_sample_ms()) decide();
       if (model_.now_ms() == end_ms_) break;
       advance();
-      outcome.peak_lag = std::max(outcome.peak_lag, topic_.lag());
       outcome.complete = options_.cutoffs.empty() ||
                          std::ranges::any_of(options_.cutoffs, [&](const Cutoff& one) { return is_within(one); });
     }
@@ -127,7 +139,11 @@ class Simulation {
     const workload_model::ReplicaModel& replicas = model_.replicas();
     const MissCauses::Step step{topic_.rate(), replicas.desired(), replicas.ready(), replicas.consumers(from_ms),
                                 workload_.incident.is_active(from_ms)};
+    const double worst_before_ms = topic_.worst_delay_ms();
     model_.advance(recorder_.next_sample_ms());
+    // The worst delay can lie within a step.
+    const double age_ms = topic_.worst_delay_ms() > worst_before_ms ? topic_.worst_delay_ms() : topic_.oldest_age_ms();
+    recorder_.add_moment({.rate = step.rate, .lag = topic_.lag(), .oldest_age_ms = age_ms});
     causes_.add(step, topic_.lag(), topic_.late_messages());
     recorder_.count_replica_time(step.desired, model_.now_ms() - from_ms);
   }
@@ -135,6 +151,7 @@ class Simulation {
   void decide() {
     const std::int32_t before = model_.replicas().desired();
     recorder_.add_decision(before, model_.decide());
+    recorder_.add_moment({.lag = topic_.lag()});
   }
 
   const Workload& workload_;
@@ -166,8 +183,6 @@ Outcome replay(const Policy& policy, const timeseries::Series& readings, const W
   std::int32_t replicas =
       workload.initial_replicas.value_or(policy.manifest_replicas.value_or(policy.spec.min_replica_count));
   Recorder recorder(policy, end_ms, options.samples_max);
-  for (const timeseries::Point& point : readings.points)
-    recorder.outcome.peak_lag = std::max(recorder.outcome.peak_lag, point.value.value_or(0));
   scaling::State state = scaling::initial_state(policy.spec, 0);
   for (std::int64_t now_ms = 0;;) {
     const auto next = std::ranges::upper_bound(readings.points, now_ms, {}, &timeseries::Point::at_ms);
@@ -182,8 +197,11 @@ Outcome replay(const Policy& policy, const timeseries::Series& readings, const W
     state = std::move(decision.state);
     sample.replicas = decision.desired_replicas;
     recorder.add_decision(std::exchange(replicas, sample.replicas), sample);
+    recorder.add_moment({.lag = sample.lag});
     if (now_ms == end_ms) return std::move(recorder.outcome);
     const std::int64_t next_ms = std::min(scaling::next_due_ms(state), recorder.next_sample_ms());
+    for (auto point = next; point != readings.points.end() && point->at_ms < next_ms; ++point)
+      recorder.add_moment({.lag = point->value});
     recorder.count_replica_time(replicas, next_ms - now_ms);
     now_ms = next_ms;
   }

@@ -32,6 +32,29 @@ TEST(Simulation, MatchesTheClosedFormOfABurst) {
   EXPECT_EQ(outcome.samples.at(12).lag, 0);
 }
 
+template <class T>
+T highest(const Outcome& outcome, T Sample::* field) {
+  return std::ranges::max(outcome.peaks, {}, field).*field;
+}
+
+TEST(Simulation, KeepsThePeaksBetweenItsSamples) {
+  const timeseries::Series load{{{0, 50}, {302'000, 5'000}, {309'000, 50}, {900'000, 50}}};
+  for (const std::int64_t samples_max : {std::int64_t{3}, kSamplesMax}) {
+    const Outcome outcome = simulate(policy_between(1, 12), load, {.partitions = 12, .commit_interval_ms = 30'000},
+                                     {.samples_max = samples_max});
+    ASSERT_EQ(outcome.peaks.size(), outcome.samples.size());
+    EXPECT_EQ(highest(outcome, &Sample::rate), 5'000);
+    EXPECT_NEAR(outcome.peak_lag, 7 * (5'000 - 100), 1);
+    EXPECT_EQ(highest(outcome, &Sample::lag), outcome.peak_lag);
+    EXPECT_EQ(highest(outcome, &Sample::oldest_age_ms), outcome.worst_age_ms);
+    EXPECT_EQ(highest(outcome, &Sample::replicas), outcome.peak_replicas);
+    EXPECT_EQ(outcome.peaks.back().rate, 50);
+  }
+  const Outcome replayed = replay(policy_between(1, 12), load, {});
+  EXPECT_EQ(highest(replayed, &Sample::lag), 5'000);
+  EXPECT_EQ(replayed.peak_lag, 5'000);
+}
+
 TEST(Simulation, PartitionsLimitThroughput) {
   EXPECT_NEAR(simulate(policy_between(8, 8), steady(500, 100), {.partitions = 4}).peak_lag, 10'000, 1);
   // One of three replicas has two of the four partitions.
