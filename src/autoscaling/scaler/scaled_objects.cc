@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kIdOfClusterMax = 255;  // characters of its name servers
 constexpr std::size_t kSubjectBytesMax = 255;
+constexpr std::int64_t kOnePollMs = 1'000;  // its questions come together
 
 // Where the metadata was not understood, the record bears the names that were given: once mended it is the same trigger.
 std::string raw(const ScaledObjectRef& ref, const char* key) {
@@ -108,7 +109,7 @@ bool is_late(const TriggerRecord& record, std::int64_t now_ms) {
 
 TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms) {
   const bool waits = record.streams > 0 && record.asked_at_ms > 0;
-  if (!waits && !is_fresh(record, now_ms)) return TriggerState::not_asked;
+  if (!waits && (record.predates_edit || !is_fresh(record, now_ms))) return TriggerState::not_asked;
   if (!record.last_error.empty() || !record.reading) return TriggerState::error;
   return record.reading->active.value_or(false) ? TriggerState::active : TriggerState::idle;
 }
@@ -154,6 +155,19 @@ void ScaledObjects::forget_replaced(const TriggerRecord& by) {
   }
 }
 
+// After an edit, KEDA polls all of the object's triggers at once. An error that it leaves out is no longer current.
+void ScaledObjects::note_edit(const TriggerRecord& added) {
+  constexpr std::int64_t kFirstPollMs = 10'000;  // An object's first readings can end this far apart.
+  auto it = records_.lower_bound({added.namespace_, added.name, std::string()});
+  for (std::size_t seen = 0; seen < kSiblingsMax && it != records_.end(); ++seen, ++it) {
+    TriggerRecord& record = it->second;
+    if (record.namespace_ != added.namespace_ || record.name != added.name) return;
+    if (record.observed || record.last_error.empty()) continue;
+    record.predates_edit |= added.asked_at_ms - record.first_asked_at_ms > kFirstPollMs &&
+                            added.asked_at_ms - record.asked_at_ms > kOnePollMs;
+  }
+}
+
 // A group that never consumed looks the same whether it is new or its name is wrong: an error it is not, but somebody
 // who wonders has to be told.
 std::string notice_of(const triggers::TriggerInfo& trigger, const triggers::TriggerRead& read) {
@@ -179,12 +193,12 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
   TriggerRecord* record = find(ref, trigger);
   if (record == nullptr) return Change::none;
   const bool failed = !record->last_error.empty();
-  constexpr std::int64_t kOnePollMs = 1'000;  // its questions come together
   if (record->asked_at_ms > 0 && now_ms - record->asked_at_ms > kOnePollMs)
     record->ask_interval_ms = now_ms - record->asked_at_ms;
   record->asked_at_ms = now_ms;
   if (record->first_asked_at_ms == 0) record->first_asked_at_ms = now_ms;
-  ++record->asked;
+  record->predates_edit = false;
+  if (++record->asked == 1 && !ref.observed) note_edit(*record);
   forget_replaced(*record);
   if (trigger != nullptr) {
     describe(*record, *trigger);

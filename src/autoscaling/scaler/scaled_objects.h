@@ -65,6 +65,7 @@ struct TriggerRecord {
   std::uint32_t streams = 0;  // StreamIsActive that are open: one, and two while KEDA changes over
   std::deque<Sample> history;
   std::optional<lag::Gap::Kind> missing{};  // set if the last reading was a lower bound
+  bool predates_edit = false;  // It failed, its object has since got a new trigger, and it has not been polled again.
 
   // The metric that is charted and sorted by.
   std::string_view main_metric() const { return metrics.empty() ? triggers::kLagMetric : metrics.front().name; }
@@ -82,7 +83,7 @@ struct TriggerRecord {
 enum class TriggerState { error, active, idle, not_asked };
 
 // error: the last question, or a part of it, could not be answered. not_asked: not yet, or not for so long that KEDA has
-// forgotten it, or somebody has deleted it.
+// forgotten it, or somebody has deleted it, or not since an edit that may have corrected its error.
 TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms);
 
 // Whether the last reading is recent. An open stream does not make it so.
@@ -136,6 +137,7 @@ class ScaledObjects {
   TriggerRecord* find(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger);
   void forget_mended(const ScaledObjectRef& ref, const triggers::TriggerInfo& trigger);
   void forget_replaced(const TriggerRecord& by);
+  void note_edit(const TriggerRecord& added);
 
   std::map<Key, TriggerRecord> records_;
   HealthObserver on_health_;

@@ -65,7 +65,16 @@ class Replaced : public testing::Test {
     const auto read = lag_of_messages(5);
     objects.record({"orders", "shop", {}}, &trigger, &read, {}, at_ms);
   }
+  void poll_with_error(const std::string& topic, std::int64_t at_ms) {
+    const auto trigger = trigger_on(topic);
+    const auto read = unknown_because("no route");
+    objects.record({"orders", "shop", {}}, &trigger, &read, {}, at_ms);
+  }
   std::size_t rows() const { return objects.records().size(); }
+  std::ptrdiff_t errors(std::int64_t at_ms) const {
+    return std::ranges::count(objects.records(), TriggerState::error,
+                              [&](const auto& entry) { return state_of(entry.second, at_ms); });
+  }
   ScaledObjects objects;
 };
 
@@ -77,6 +86,26 @@ TEST_F(Replaced, GivenOtherMetadataThenTheOldRowEndsAfterTwoPolls) {
   poll("orders", kNow + 85'000);
   ASSERT_EQ(rows(), 1);
   EXPECT_THAT(objects.records().begin()->second.topics, ElementsAre("orders"));
+}
+
+TEST_F(Replaced, ACorrectedTriggerIsNoLongerAnError) {
+  poll_with_error("orders-typo", kNow);
+  EXPECT_EQ(errors(kNow + 20'000), 1);
+  poll("orders", kNow + 20'000);
+  EXPECT_EQ(errors(kNow + 20'000), 0);
+}
+
+TEST_F(Replaced, AFailingTriggerStaysAnErrorBesideASlowOneAndAnAddedOne) {
+  poll_with_error("missing", kNow);
+  poll("slow", kNow + 4'000);
+  EXPECT_EQ(errors(kNow + 4'000), 1);
+  poll_with_error("missing", kNow + 30'000);
+  poll("added-after-it", kNow + 30'100);
+  EXPECT_EQ(errors(kNow + 30'100), 1);
+  poll("added-before-it", kNow + 50'000);
+  poll_with_error("missing", kNow + 50'100);
+  poll("added-before-it", kNow + 65'000);
+  EXPECT_EQ(errors(kNow + 65'000), 1);
 }
 
 TEST_F(Replaced, GivenTwoTriggersThatAreAliveThenBothStayHoweverSeldomOneIsAsked) {
