@@ -21,6 +21,8 @@ export const state = {
   load_error: 's',
   uptime_s: 'n',
   phase: 's',
+  load_phase: 's',
+  events: [{ t_s: 'n', text: 's' }],
   totals: {
     incoming: 'n?', sent: 'n?', consumed: 'n?', lag: 'n?', in_flight: 'n?', ready: 'n?', oldest_age_ms: 'n?', replicas: 'n', incoming_rate: 'n?', consume_rate: 'n?',
   },

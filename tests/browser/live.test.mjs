@@ -149,6 +149,22 @@ describe('the page of a real gantry up', () => {
     assert.deepEqual(errors, []);
   });
 
+  check('a change of size stays on the page with its reason, beside the phase of the load', async () => {
+    const load = `gantry/load-command: '["/bin/sh", "-c", "echo phase: the rush hour; sleep 60"]'`;
+    const manifest = quick.replace('lagThreshold: "300"', 'lagThreshold: "300"\n        targetDelaySeconds: "45"')
+      .replace(/^( +)gantry\/generat/m, `$1${load}\n$&`);
+    const url = await up(manifest);
+    const { page, errors } = await opened(url);
+    const change = page.getByTestId('events').getByRole('listitem').filter({ hasText: /goes from 0 to \d+ replicas?\. \S/ });
+    await change.waitFor();
+    await until(page, 'backlog', (n) => n === 0);
+    assert.match(await change.innerText(), /^0:\d\d\s/);
+    assert.equal(await page.getByTestId('load-phase').innerText(), 'Phase: the rush hour');
+    assert.match(await page.getByTestId('headline').innerText(), /\w.*\.$/);
+    assert.deepEqual(differences(await (await fetch(new URL('api/state', url))).json(), state), []);
+    assert.deepEqual(errors, []);
+  });
+
   check('GivenAnHpaWithoutABroker_WhenItScalesOut_ThenEachReplicaIsChartedAndTheRebalanceIsMarked', async () => {
     const manifest = fileURLToPath(new URL('../../examples/hpa-statefulset.yaml', import.meta.url));
     const { found: [url], stop } = await startGantry(binary, ['up', '-f', manifest, '--http', '127.0.0.1:0', '--volumes', dir], [/page +(http:\S+)/]);

@@ -246,7 +246,7 @@ export class Simulation {
       now_ms: Math.round(this.epoch_ms + this.t * 1000),
       mode: this.scenario === 'unknown' ? 'cluster' : this.mode,
       name_servers: [this.nameServer],
-      bootstrap_servers: '', lag_watched: true, load_error: '', delay_targets: [], results: [],
+      bootstrap_servers: '', lag_watched: true, load_error: '', load_phase: '', events: [], delay_targets: [], results: [],
       uptime_s: this.t,
       phase: this.phase(),
       generator: empty ? null : { topic: 'orders', total: BURST_MESSAGES, sent: Math.floor(this.sent), error: '' },

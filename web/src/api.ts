@@ -37,6 +37,10 @@ export interface State {
   uptime_s: number;
   /** One sentence on what is going on now, as "a burst of 3,000 messages is being sent: 1,200 so far". May be empty. */
   phase: string;
+  /** The last line "phase: ..." of a gantry/load-command that still runs; otherwise empty. */
+  load_phase: string;
+  /** The last 20 sentences of the terminal, oldest first: the load's phases and, with a delay target, the changes of size. */
+  events: RunEvent[];
   totals: Totals;
   /** The burst that gantry sends by itself; null when none was asked for. */
   generator: Generator | null;
@@ -51,6 +55,12 @@ export interface State {
   workers: Worker[];
   /** The newest sample; the page appends it to what /api/history gave. */
   sample: Sample;
+}
+
+export interface RunEvent {
+  /** Since the start, as in Sample. */
+  t_s: number;
+  text: string;
 }
 
 /** Whether a trigger's messages are handled within targetDelaySeconds. */

@@ -5,6 +5,7 @@ import type { Feed, FeedView } from './feed';
 import { tabTitle, verdictOf } from './health';
 import { Charts } from './views/charts';
 import { Commands } from './views/commands';
+import { Events } from './views/events';
 import { Figures } from './views/figures';
 import { Groups } from './views/groups';
 import { Header } from './views/header';
@@ -38,6 +39,7 @@ export function App({ feed }: { feed: Feed }) {
             <Status state={state} verdict={verdictOf(state)} live={live} />
             {state.lag_watched && <Figures state={state} />}
             {state.results.length > 0 && <Results results={state.results} />}
+            {state.events.length > 0 && <Events events={state.events} />}
             <Charts state={state} samples={view.samples} />
             <div class="columns">
               <Scaling state={state} />

@@ -77,13 +77,28 @@ function isWithinTarget(delay: DelayTarget): boolean {
   return delay.missed === false && isKnown(delay.wait_s) && delay.wait_s <= delay.target_s;
 }
 
+/** "group a", "groups a and b", "3 groups" */
+function groupsText(names: string[]): string {
+  return names.length > 2 ? plural(names.length, 'group') : `${names.length === 1 ? 'group' : 'groups'} ${names.join(' and ')}`;
+}
+
+/** Whose figures the sums and the oldest message are. Both are empty with a single group. */
+export function ownersOf(state: State): { sums: string; oldest: string } {
+  const names = [...new Set(state.groups.map((group) => group.group))];
+  if (names.length < 2) return { sums: '', oldest: '' };
+  const oldest = state.groups.reduce((a, b) => ((b.oldest_age_ms ?? 0) > (a.oldest_age_ms ?? 0) ? b : a));
+  return { sums: `sum of ${groupsText(names)}`, oldest: `in group ${oldest.group}` };
+}
+
 export function verdictOf(state: State): Verdict {
   const problems = problemsOf(state);
   if (problems.some((p) => p.level === 'error')) return { level: 'error', title: 'Needs attention', problems };
   if (problems.length === 0 && !state.lag_watched) return { level: 'idle', title: 'Healthy', problems };
   if (problems.length > 0 || !isKnown(state.totals.lag)) return { level: 'unknown', title: 'Partly unknown', problems };
   if (state.totals.lag > 0 && state.delay_targets.length > 0 && state.delay_targets.every(isWithinTarget)) {
-    return { level: 'busy', title: 'Within the delay target', problems };
+    const judged = [...new Set(state.delay_targets.map((delay) => delay.group))];
+    const hasOthers = state.groups.some((group) => !judged.includes(group.group));
+    return { level: 'busy', title: `Within the delay target${hasOthers ? `: ${groupsText(judged)}` : ''}`, problems };
   }
   if (state.totals.lag > 0) return { level: 'busy', title: 'Working off a backlog', problems };
   return { level: 'idle', title: 'Healthy, nothing waiting', problems };

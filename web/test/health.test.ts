@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DelayTarget, Group, ScaledJob, ScaledObject, State, Worker } from '../src/api';
-import { problemsOf, tabTitle, verdictOf, whyUnknown } from '../src/health';
+import { ownersOf, problemsOf, tabTitle, verdictOf, whyUnknown } from '../src/health';
 import { commandsFor } from '../src/next';
 
 const group: Group = {
@@ -20,7 +20,7 @@ const worker: Worker = { name: 'w-1', deployment: 'orders', state: 'running', pi
 function stateWith(change: Partial<State>, lag: number | null = 0): State {
   return {
     version: '0', command: 'gantry', now_ms: 0, mode: 'embedded', name_servers: ['127.0.0.1:9876'], uptime_s: 1, phase: '',
-    generator: null, bootstrap_servers: '', lag_watched: true, load_error: '', delay_targets: [], results: [],
+    generator: null, bootstrap_servers: '', lag_watched: true, load_error: '', load_phase: '', events: [], delay_targets: [], results: [],
     totals: { incoming: 0, sent: 0, consumed: 0, lag, in_flight: 0, ready: 0, oldest_age_ms: 0, replicas: 0, incoming_rate: 0, consume_rate: 0 },
     groups: [group], topics: [], scaled_objects: [object], scaled_jobs: [job], workers: [], ...change,
     sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], waits_s: [], workloads: [] },
@@ -112,4 +112,13 @@ test('a delay target decides whether a backlog needs attention', () => {
     assert.equal(verdict(change).title, 'Working off a backlog');
   }
   assert.deepEqual(verdict({ missed: true, summary: 'missed', warning: '6 members' }).problems.map((p) => p.text), ['orders: missed', 'orders: 6 members']);
+});
+
+test('with several groups, the verdict and the figures say whose they are', () => {
+  const met = { group: 'workers', target_s: 20, wait_s: 5, missed: false, warning: '' } as DelayTarget;
+  const groups = [{ ...group, oldest_age_ms: 5_000 }, { ...group, group: 'others', oldest_age_ms: 27_000 }];
+  const state = stateWith({ groups, delay_targets: [met] }, 5);
+  assert.equal(verdictOf(state).title, 'Within the delay target: group workers');
+  assert.deepEqual(ownersOf(state), { sums: 'sum of groups workers and others', oldest: 'in group others' });
+  assert.deepEqual(ownersOf(stateWith({ groups: [group, { ...group, topic: 'returns' }] })), { sums: '', oldest: '' });
 });

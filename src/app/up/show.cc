@@ -311,6 +311,8 @@ awaitable<void> Show::sample() {
   sample.workloads = scoreboard_.samples();
   last_ = sample;
   collect_news(load_had_ended);
+  for (const std::string& text : news_) events_.push_back({sample.t_s, text});
+  while (events_.size() > kEventsMax) events_.pop_front();
   history_.add(sample);
   history_.saw_replicas(most);
   if (on_sample) on_sample();
@@ -319,6 +321,8 @@ awaitable<void> Show::sample() {
 void Show::collect_news(bool load_had_ended) {
   news_.clear();
   for (LoadCommand& command : load_commands_) std::ranges::move(command.take_phases(), std::back_inserter(news_));
+  if (!news_.empty()) load_phase_ = news_.back();
+  if (load_complete() || !load_error().empty()) load_phase_.clear();
   std::ranges::copy(scoreboard_.news(), std::back_inserter(news_));
   const bool is_consumed = load_had_ended && last_.lag == 0 && last_.retry.value_or(0) == 0;
   if (!is_consumed || std::exchange(has_announced_result_, true)) return;

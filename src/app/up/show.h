@@ -5,6 +5,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -37,6 +38,12 @@ namespace gantry::up {
 class Show {
  public:
   static constexpr std::chrono::milliseconds kSampleInterval{1'000};
+  static constexpr std::size_t kEventsMax = 20;  // Older ones are dropped.
+
+  struct Event {
+    double t_s = 0;  // since the start
+    std::string text;
+  };
 
   // `cluster` is null in a run without RocketMQ, and need not be reachable yet. `plan` has been redirected already.
   static Result<std::unique_ptr<Show>> create(boost::asio::io_context& io, Plan plan,
@@ -61,6 +68,8 @@ class Show {
   const Scoreboard& scoreboard() const { return scoreboard_; }
   // What the last sample has brought: phases of the load, changes of size, and the result once the load is consumed.
   const std::vector<std::string>& news() const { return news_; }
+  const std::deque<Event>& events() const { return events_; }     // the latest news, oldest first
+  const std::string& load_phase() const { return load_phase_; }  // the last one, while a load command runs
   std::string load_error() const;  // of the first load command that failed; else empty
   const std::vector<std::shared_ptr<autoscaler::ScaledObjectRunner>>& runners() const { return runners_; }
   const std::vector<std::unique_ptr<workload::Deployment>>& deployments() const { return deployments_; }
@@ -127,6 +136,8 @@ class Show {
   History history_;
   Scoreboard scoreboard_;
   std::vector<std::string> news_;
+  std::deque<Event> events_;
+  std::string load_phase_;
   bool has_announced_result_ = false;
   Sample last_;
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();

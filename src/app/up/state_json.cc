@@ -299,6 +299,8 @@ json::object state_json(const Show& show, const Program& program) {
       if (!workload::is_finished(job.state)) workers.push_back(worker_of(object->jobs(), job));
     }
   }
+  json::array events;
+  for (const Show::Event& event : show.events()) events.push_back({{"t_s", event.t_s}, {"text", event.text}});
   json::array name_servers;
   for (const std::string& address : net::split_address_list(show.plan().name_servers)) name_servers.emplace_back(address);
   return {{"version", program.version},
@@ -311,6 +313,8 @@ json::object state_json(const Show& show, const Program& program) {
           {"load_error", show.load_error()},
           {"uptime_s", std::round(show.uptime_s() * 10) / 10},
           {"phase", show.phase()},
+          {"load_phase", show.load_phase()},
+          {"events", std::move(events)},
           {"totals", totals_of(show)},
           {"generator", generator_of(show.generator())},
           {"groups", std::move(groups)},

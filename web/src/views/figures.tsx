@@ -1,8 +1,8 @@
 // The four figures that answer "how much waits, how long, who works on it, how fast".
 import type { ComponentChildren } from 'preact';
 import type { State } from '../api';
-import { count, duration, IN_FLIGHT, isKnown, rate } from '../format';
-import { readsKafka, whyUnknown } from '../health';
+import { count, duration, IN_FLIGHT, isKnown, plural, rate } from '../format';
+import { ownersOf, readsKafka, whyUnknown } from '../health';
 import { Value } from './value';
 
 export function Figures({ state }: { state: State }) {
@@ -14,10 +14,11 @@ export function Figures({ state }: { state: State }) {
   const scaled = [...state.scaled_objects, ...state.scaled_jobs];
   const max = scaled.reduce((sum, o) => sum + o.max, 0);
   const whyNoRate = isKnown(totals.consumed) ? 'a rate needs two readings' : why;
+  const owners = ownersOf(state);
   const blocked = !isKnown(totals.lag);
   return (
     <div class="figures" id="figures">
-      <Figure name={readsKafka(state) ? 'Consumer lag' : 'Backlog'} id="backlog" help="Messages stored and not yet consumed, over all groups.">
+      <Figure name={readsKafka(state) ? 'Consumer lag' : 'Backlog'} id="backlog" owner={owners.sums} help="Messages stored and not yet consumed, over all groups.">
         <p class="big"><Value value={totals.lag} show={count} unit={totals.lag === 1 ? 'message' : 'messages'} reason={why} /></p>
         <p class="sub">
           {blocked ? why : readsKafka(state) ? (
@@ -34,9 +35,9 @@ export function Figures({ state }: { state: State }) {
         <p class="big">
           {totals.lag === 0 ? <span class="value quiet">none</span> : <Value value={totals.oldest_age_ms} show={duration} reason={why} />}
         </p>
-        <p class="sub">{totals.lag === 0 ? 'no lag' : isKnown(totals.oldest_age_ms) ? 'waiting to be consumed' : why}</p>
+        <p class="sub">{totals.lag === 0 ? 'no lag' : isKnown(totals.oldest_age_ms) ? owners.oldest || 'waiting to be consumed' : why}</p>
       </Figure>
-      <Figure name="Replicas" id="replicas" help="Worker processes running now, and how many the last decision asked for.">
+      <Figure name="Replicas" id="replicas" owner={scaled.length > 1 ? `sum of ${plural(scaled.length, 'workload')}` : ''} help="Worker processes running now, and how many the last decision asked for.">
         <p class="big">
           <span class="value">{count(totals.replicas)}</span>
           {isKnown(wanted) && wanted !== totals.replicas && (
@@ -52,7 +53,7 @@ export function Figures({ state }: { state: State }) {
           {blocked && scaled.length > 0 && <span>held: backlog unknown</span>}
         </p>
       </Figure>
-      <Figure name="Consumed" id="throughput" help="Messages consumed per second over the last seconds, beside those that came in.">
+      <Figure name="Consumed" id="throughput" owner={owners.sums} help="Messages consumed per second over the last seconds, beside those that came in.">
         <p class="big"><Value value={totals.consume_rate} show={rate} unit="/s" reason={whyNoRate} /></p>
         <p class="sub">
           {!isKnown(totals.consume_rate) && <span>{whyNoRate}</span>}
@@ -64,11 +65,12 @@ export function Figures({ state }: { state: State }) {
   );
 }
 
-function Figure({ name, id, help, children }: { name: string; id: string; help: string; children: ComponentChildren }) {
+function Figure({ name, id, help, owner, children }: { name: string; id: string; help: string; owner?: string; children: ComponentChildren }) {
   return (
     <section class={`figure figure-${id}`} aria-labelledby={`figure-${id}`} data-testid={`figure-${id}`} title={help}>
       <h2 id={`figure-${id}`}>{name}</h2>
       {children}
+      {owner && <p class="sub">{owner}</p>}
     </section>
   );
 }

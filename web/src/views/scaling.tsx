@@ -1,5 +1,5 @@
 // Scaled objects and scaled jobs: what was read, what follows from it, and why, in the words of `gantry explain`.
-import type { ExplanationLine, Maybe, ScaledJob, ScaledObject, State, Trigger } from '../api';
+import type { DelayTarget, ExplanationLine, Maybe, ScaledJob, ScaledObject, State, Trigger } from '../api';
 import { ago, count, isKnown, plural, precise } from '../format';
 import { Section } from './section';
 import { Unknown, Value } from './value';
@@ -10,13 +10,14 @@ export function Scaling({ state }: { state: State }) {
       {state.scaled_objects.length + state.scaled_jobs.length === 0 && (
         <p class="empty">No scaled object is loaded. Give one with <code>gantry up -f FILE.yaml</code>: the same ScaledObject or ScaledJob that KEDA takes.</p>
       )}
-      {state.scaled_objects.map((o) => <Card key={`${o.namespace}/${o.name}`} object={o} now_ms={state.now_ms} />)}
+      {state.scaled_objects.map((o) => <Card key={`${o.namespace}/${o.name}`} object={o} targets={state.delay_targets} now_ms={state.now_ms} />)}
       {state.scaled_jobs.map((o) => <JobCard key={`${o.namespace}/${o.name}`} object={o} now_ms={state.now_ms} />)}
     </Section>
   );
 }
 
-function Card({ object: o, now_ms }: { object: ScaledObject; now_ms: number }) {
+function Card({ object: o, targets, now_ms }: { object: ScaledObject; targets: DelayTarget[]; now_ms: number }) {
+  const own = targets.filter((target) => target.namespace === o.namespace && target.name === o.name);
   return (
     <article class="card" data-testid="scaled-object" aria-label={`Scaled object ${o.name}`}>
       <header class="card-head">
@@ -27,6 +28,9 @@ function Card({ object: o, now_ms }: { object: ScaledObject; now_ms: number }) {
         {o.kind === 'HorizontalPodAutoscaler' ? <span class="badge" title={o.kind}>HPA</span> : <Activity object={o} />}
       </header>
       <Gauge object={o} />
+      {own.map((target) => (
+        <p key={target.trigger} class="delay-headline" data-testid="headline">{own.length > 1 && `${target.trigger}: `}{target.headline}</p>
+      ))}
       {o.last_error && <p class="error-line" role="alert"><strong>Last error:</strong> {o.last_error}</p>}
       <Triggers triggers={o.triggers} />
       <Why title={isKnown(o.desired) ? plural(o.desired, 'replica') : 'nothing was decided'} lines={o.explanation} decided_at_ms={o.decided_at_ms} now_ms={now_ms} />

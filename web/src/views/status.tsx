@@ -17,6 +17,7 @@ export function Status({ state, verdict, live }: { state: State; verdict: Verdic
       <Icon level={verdict.level} />
       <div class="status-text">
         <h1 aria-live="polite">{live ? verdict.title : `${verdict.title}, at the last update`}</h1>
+        {state.load_phase && <p class="phase" data-testid="load-phase">{sentence(state.load_phase)}</p>}
         {state.phase && !repeated && <p class="phase">{sentence(state.phase)}</p>}
         {shown.length > 0 && (
           <ul class="problems">
