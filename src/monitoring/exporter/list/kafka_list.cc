@@ -1,5 +1,7 @@
 #include "exporter/list/kafka_list.h"
 
+#include <algorithm>
+
 #include "kafka/model/topic_pattern.h"
 
 namespace gantry::exporter {
@@ -23,6 +25,35 @@ std::set<std::string> topics_of_members(const kafka::GroupLag& group) {
     for (const kafka::TopicPartition& partition : member.assignment) topics.insert(partition.topic);
   }
   return topics;
+}
+
+// The groups that have neither a commit nor an assignment in `topics`. Kafka has no request for the groups of a topic,
+// so each group is asked. One that cannot be read may be related.
+std::set<std::string> unrelated_groups(kafka::AdminClient& admin, const std::vector<kafka::LagQuery>& queries,
+                                       const std::set<std::string>& topics, const std::set<std::string>& empty_groups) {
+  const auto is_selected = [&](const kafka::TopicPartition& partition) { return topics.contains(partition.topic); };
+  std::vector<kafka::CommitsRequest> requests;
+  requests.reserve(queries.size());
+  for (const kafka::LagQuery& query : queries) requests.push_back({query.group, {}});
+  const auto commits = admin.committed_offsets(requests);
+  std::set<std::string> unrelated;
+  std::vector<std::string> may_be_assigned;
+  for (std::size_t i = 0; i < queries.size(); ++i) {
+    if (!commits[i] || std::ranges::any_of(*commits[i], is_selected, &kafka::Offsets::value_type::first)) continue;
+    if (empty_groups.contains(queries[i].group)) {
+      unrelated.insert(queries[i].group);
+    } else {
+      may_be_assigned.push_back(queries[i].group);
+    }
+  }
+  const auto is_assigned = [&](const kafka::GroupMember& one) {
+    return std::ranges::any_of(one.assignment, is_selected);
+  };
+  const auto described = admin.describe_groups(may_be_assigned);
+  for (std::size_t i = 0; i < described.size(); ++i) {
+    if (described[i] && std::ranges::none_of(described[i]->members, is_assigned)) unrelated.insert(may_be_assigned[i]);
+  }
+  return unrelated;
 }
 
 GroupRow kafka_group_row(const kafka::GroupLag& group, const std::set<std::string>& selected) {
@@ -64,6 +95,10 @@ Result<GroupList> list_kafka_groups(kafka::LagReader& reader, const kafka::LagQu
     } else {
       list.groups.push_back(to_group_row(name, {}, {valid.error().message}));
     }
+  }
+  if (!selected->empty()) {
+    const auto unrelated = unrelated_groups(reader.admin(), queries, *selected, listed->empty);
+    std::erase_if(queries, [&](const kafka::LagQuery& query) { return unrelated.contains(query.group); });
   }
   const auto groups = reader.read(queries);
   for (std::size_t i = 0; i < groups.size(); ++i) {

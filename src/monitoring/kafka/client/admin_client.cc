@@ -274,7 +274,10 @@ Result<GroupNames> AdminClient::list_groups() {
     groups.complete = false;
   }
   if (!list) return groups;
-  for (const auto& group : items(list->groups, list->group_cnt)) groups.names.insert(group.group);
+  for (const auto& group : items(list->groups, list->group_cnt)) {
+    groups.names.insert(group.group);
+    if (group.state == std::string_view("Empty")) groups.empty.insert(group.group);
+  }
   if (!groups.complete || connection_.metadata().brokers.size() == 1) return groups;
   // That call reports only the error of the last response. The newer one reports the error of every broker.
   auto confirmed = list_consumer_groups();

@@ -30,7 +30,8 @@ enum class Wait { until_timeout, briefly };
 
 struct GroupNames {
   std::set<std::string> names;
-  bool complete = true;  // otherwise a broker failed or did not respond, and its groups are missing
+  bool complete = true;           // otherwise a broker failed or did not respond, and its groups are missing
+  std::set<std::string> empty{};  // those of `names` that are known to have no members
 };
 
 // Whether a new connection may cure the failure.

@@ -72,3 +72,17 @@ def test_a_group_that_has_left_a_topic_follows_one_that_is_behind(broker, gantry
     left = [(it["group"], topic["topic"]) for it in groups for topic in it["topics"] if topic["left"]]
     assert left == [(moved, former)]
     assert f"left {former}" in table and "2 groups" in table, table
+
+
+def test_a_topic_gives_the_rows_of_the_whole_list(broker, gantry, name):
+    other = f"{name}-other"
+    broker.backlog(name, [10])
+    broker.backlog(other, [5], [1])
+    broker.commit(f"{name}-stopped", name, [4])
+
+    def lags(*options):
+        groups = listed(gantry, broker.bootstrap, "--include-groups", name, *options)["groups"]
+        return {it["group"]: topic["lag"] for it in groups for topic in it["topics"] if topic["topic"] == name}
+
+    with broker.member(name), broker.member(other):  # The first one has an assignment, but no commit.
+        assert lags("-t", name) == lags() == {name: 10, f"{name}-stopped": 6}
