@@ -12,6 +12,24 @@ export async function freePort() {
   return port;
 }
 
+// Above the mock's ports, and below those of the Python tests and of the kernel's clients.
+let nextBrokerPort = 19_202 + (process.pid % 40) * 40;
+
+async function isFree(port) {
+  const server = createServer();
+  const listens = await new Promise((done) => server.once('error', () => done(false)).listen(port, '127.0.0.1', () => done(true)));
+  await new Promise((done) => server.close(done));
+  return listens;
+}
+
+/** For an Apache broker, which also listens two ports below and one above, and keeps them over a restart. */
+export async function freeBrokerPort() {
+  for (;;) {
+    const port = (nextBrokerPort += 4);
+    if ((await Promise.all([port - 2, port, port + 1].map(isFree))).every(Boolean)) return port;
+  }
+}
+
 /** A controller alone, or one of `peers` that is started without the others. port, url of its page, stop(signal). */
 export async function startController(binary, data, { others = [], options = [] } = {}) {
   const port = await freePort();
