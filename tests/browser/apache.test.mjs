@@ -15,6 +15,8 @@ import { binary, get, picture, waiter, without } from './real.mjs';
 
 const ROCKETMQ = fileURLToPath(new URL('../support/peers/rocketmq/rocketmq', import.meta.url));
 const LACKING = 77;
+/** Each send has a short connection of its own. */
+const HEALTHY = /^(Serving|Idle|Ready)/;
 
 /** Fetches the jars on the first run. Returns why the brokers cannot run here, or false. */
 function setUp() {
@@ -63,7 +65,7 @@ describe("the pages with Apache's brokers", () => {
     if (dir) rmSync(dir, { recursive: true, force: true });
   });
 
-  check("the proxy's page names the topic whose only broker has died, until it is back", async () => {
+  check("the proxy's page names a dead broker that the name server has dropped, until it is back", async () => {
     const namesrv = await startNameServer('proxy-namesrv');
     const brokerPort = await freeBrokerPort();
     const startBroker = () => apache('broker', 'only', brokerPort, namesrv);
@@ -73,15 +75,15 @@ describe("the pages with Apache's brokers", () => {
     const send = () => succeeds('send', '--topic', 'orders', '--body', 'x', '--namesrv', `127.0.0.1:${port}`);
     const { page, errors } = await opened(url);
     const shows = async (sent, verdict) => (await send()) === sent && verdict.test(await text(page, 'status'));
-    await until('a healthy verdict', () => shows(true, /^Serving/));
+    await until('a healthy verdict', () => shows(true, HEALTHY));
 
     await broker.stop();
-    await until('the outage', () => shows(false, /^Needs attention.*of topic orders failed/));
+    await until('the outage', () => shows(false, /^Needs attention.*broker-a of default has left the name servers/));
     assert.doesNotMatch(await text(page, 'status'), /use other brokers/);
     await picture(page, 'proxy-apache-outage', { fullPage: true });
 
     await startBroker();
-    await until('its end', () => shows(true, /^Serving/));
+    await until('its end', () => shows(true, HEALTHY));
     assert.deepEqual(errors, []);
   });
 

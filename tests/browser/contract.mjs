@@ -106,7 +106,7 @@ export const proxy = {
   outages: [{ topic: 's', requests: 's', failed: 'n', completed: 'n', code: 'n' }],
   listeners: [{ address: 's', broker: 's?', connections: 'n', refused: 'n' }],
   clusters: [{
-    name: 's', name_servers: 's', answered: 'b',
+    name: 's', name_servers: 's', answered: 'b', missing_brokers: ['s'],
     brokers: [{ name: 's', master: 's?', slaves: 'n', hidden: 'b', ejected: 'b', hangs: 'b', connections: 'n', active: 'n', waiting: 'n', requests_rate: 'n?', unanswered_rate: 'n?', rejected_rate: 'n?', responded_ago_ms: 'n?' }],
   }],
   routes: [{ name: 's', match: 's', to: [{ cluster: 's', subset: 's', weight: 'n' }], balance: 's', retries: 'n' }],

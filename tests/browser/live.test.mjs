@@ -153,7 +153,7 @@ describe('the page of a real gantry up', () => {
     const load = `gantry/load-command: '["/bin/sh", "-c", "echo phase: the rush hour; sleep 60"]'`;
     const manifest = quick.replace('lagThreshold: "300"', 'lagThreshold: "300"\n        targetDelaySeconds: "45"')
       .replace(/^( +)gantry\/generat/m, `$1${load}\n$&`);
-    const url = await up(manifest);
+    const url = await up(manifest, '--generate');
     const { page, errors } = await opened(url);
     const change = page.getByTestId('events').getByRole('listitem').filter({ hasText: /goes from 0 to \d+ replicas?\. \S/ });
     await change.waitFor();

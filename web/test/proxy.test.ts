@@ -9,7 +9,7 @@ const broker = (change: Partial<Broker> = {}): Broker => ({
   name: 'broker-a', master: '10.0.0.1:10911', slaves: 0, hidden: false, ejected: false, connections: 1, active: 0, waiting: 0, requests_rate: 1, unanswered_rate: 0,
   rejected_rate: 0, responded_ago_ms: 100, ...change,
 });
-const cluster = (change: Partial<Cluster> = {}): Cluster => ({ name: 'blue', name_servers: 'ns1:9876', answered: true, brokers: [broker()], ...change });
+const cluster = (change: Partial<Cluster> = {}): Cluster => ({ name: 'blue', name_servers: 'ns1:9876', answered: true, missing_brokers: [], brokers: [broker()], ...change });
 const proxy = (change: Partial<Proxy> = {}): Proxy => ({
   now_ms: 0, ready: true, why: 'LIVE', draining: false, config_error: null, rates_over_ms: 2000, requests_rate: 12, failures_rate: 0, outages: [],
   listeners: [{ address: '0.0.0.0:8080', broker: null, connections: 3, refused: 0 }], clusters: [cluster()], routes: [], ...change,
@@ -36,6 +36,8 @@ test('GivenWhatTheProxySays_WhenJudged_ThenTheWorstIsTheTitleAndEachProblemSaysW
   assert.match(problems({ clusters: [cluster({ brokers: [broker({ ejected: true })] })] }), /broker-a of blue is unresponsive/);
   assert.match(problems({ clusters: [cluster({ brokers: [broker({ master: null })] })] }), /has no master/);
   assert.match(problems({ clusters: [cluster({ brokers: [broker({ hidden: true })] })] }), /same name/);
+  assert.match(problems({ clusters: [cluster({ missing_brokers: ['broker-b'] })] }), /^broker-b of blue has left the name servers/);
+  assert.equal(problems({ clusters: [cluster({ brokers: [] })] }), 'The name servers of blue list no broker.');
   assert.match(problems({ config_error: 'mesh.yaml:3: unknown cluster' }), /stays in use: mesh\.yaml:3/);
 });
 

@@ -277,6 +277,7 @@ class Proxy::Impl {
     for (const ClusterPtr& upstream : clusters_.all()) {
       auto& cluster = view.clusters.emplace_back(upstream->name, upstream->discovery->source(),
                                                  upstream->discovery->state() == DiscoveryState::live);
+      cluster.missing_brokers = upstream->discovery->missing_brokers();
       for (const auto& [name, broker] : upstream->discovery->brokers()) {
         const std::string* master = rocketmq::master_of(broker);
         const std::string* reached = broker_address(broker, true);

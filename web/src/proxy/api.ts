@@ -112,6 +112,8 @@ export interface Cluster {
   name_servers: string;
   /** Whether its name servers did, when they were asked last. */
   answered: boolean;
+  /** Brokers that have left its name servers within the last ten minutes, and do not respond. */
+  missing_brokers: string[];
   brokers: Broker[];
 }
 

@@ -56,6 +56,9 @@ export function problemsOf(p: Proxy): string[] {
   const discovery = p.xds ? xdsProblems(p.xds) : p.clusters.filter((c) => !c.answered).map((c) => `The name servers of ${c.name} do not answer (${c.name_servers}): ${c.brokers.length > 0 ? 'cached routes are in use' : 'nothing is known of it yet, and topics that may be there cannot be served'}.`);
   const problems = [...p.outages.slice(0, OUTAGES_FIRST).map((outage) => outageText(outage, p)), ...discovery];
   for (const cluster of p.clusters) {
+    // Clients then get no route for their topics, so no request fails here.
+    for (const name of cluster.missing_brokers) problems.push(`${name} of ${cluster.name} has left the name servers and does not respond. Only topics that also have another broker keep working. If it was removed on purpose, this notice ends within ten minutes.`);
+    if (!p.xds && cluster.answered && cluster.brokers.length === 0) problems.push(`The name servers of ${cluster.name} list no broker.`);
     for (const broker of cluster.brokers) {
       const wrong = wrongWith(broker);
       if (wrong) problems.push(`${broker.name} of ${cluster.name} ${wrong}`);

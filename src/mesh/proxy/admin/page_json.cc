@@ -280,9 +280,11 @@ json::object proxy_json(const RecentViews::Span& seen, std::int64_t now_ms) {
   for (const ClusterView& cluster : view.clusters) {
     json::array brokers;
     for (const BrokerView& broker : cluster.brokers) brokers.push_back(broker_json(broker, seen));
+    json::array missing(cluster.missing_brokers.begin(), cluster.missing_brokers.end());
     clusters.push_back(json::object{{"name", cluster.name},
                                     {"name_servers", cluster.name_servers},
                                     {"answered", cluster.answered},
+                                    {"missing_brokers", std::move(missing)},
                                     {"brokers", std::move(brokers)}});
   }
   for (const routing::Route& route : *view.routes) routes.push_back(route_row(route));

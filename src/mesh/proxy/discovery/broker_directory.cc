@@ -37,6 +37,12 @@ BrokerDirectory::BrokerDirectory(std::shared_ptr<rocketmq::Cluster> cluster, std
       away_after_(away_after),
       mark_(rocketmq::next_message_id()) {}
 
+std::vector<std::string> BrokerDirectory::missed_names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, missed] : missed_) names.push_back(name);
+  return names;
+}
+
 void BrokerDirectory::start() {
   refresh([] {});
 }

@@ -43,6 +43,7 @@ class BrokerDirectory : public std::enable_shared_from_this<BrokerDirectory> {
   using Brokers = std::map<std::string, wire::BrokerData, std::less<>>;  // by name
   const Brokers& brokers() const { return brokers_; }
   bool misses_some() const { return !missed_.empty(); }
+  std::vector<std::string> missed_names() const;
   // It is known of old and answers, and the name servers did not name it last.
   bool is_unnamed(std::string_view broker) const { return unnamed_.contains(broker); }
   // Before start(): the cluster had other name servers, and mostly the same brokers. They count until the new ones name others.

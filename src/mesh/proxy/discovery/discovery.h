@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/error.h"
 #include "net/tls.h"
@@ -77,6 +78,7 @@ class Discovery {
     return brokers().contains(broker) ? BrokerPresence::listed : BrokerPresence::unknown;
   }
   virtual bool has_missing_brokers() const { return false; }
+  virtual std::vector<std::string> missing_brokers() const { return {}; }  // Their names, for the dashboard.
   // Calls `done` when brokers() is as current as it can be: possibly at once, but never while the state is pending.
   virtual void refresh(Done done) = 0;
   // Starts a lookup that changes brokers() only where there is a new master. The implementation limits its rate.

@@ -34,6 +34,7 @@ class NameServerDiscovery final : public Discovery {
   const Brokers& brokers() const override { return directory_->brokers(); }
   BrokerPresence presence(std::string_view broker) const override;
   bool has_missing_brokers() const override { return directory_->misses_some(); }
+  std::vector<std::string> missing_brokers() const override { return directory_->missed_names(); }
   void refresh(Done done) override { directory_->refresh(std::move(done)); }
   void seek_masters() override { directory_->seek_masters(); }
   bool was_seen_without_master(std::string_view broker) const override {

@@ -27,6 +27,7 @@ struct ClusterView {
   std::string name, name_servers;
   bool answered = false;  // the name servers, when they were asked last
   std::vector<BrokerView> brokers;
+  std::vector<std::string> missing_brokers{};  // They have left the name servers lately, and do not respond.
 };
 
 struct EndpointView {
