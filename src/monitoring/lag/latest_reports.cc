@@ -84,13 +84,24 @@ class LatestReports::Group : public GroupReports, public std::enable_shared_from
       if (member.is_wanted || (member.tried_at && now - *member.tried_at < age_min)) continue;
       member.is_wanted = true;
       query.members.push_back(id);
-      if (member.report) query.can_wait_until[id] = member.report->requested_at + kReportDueAfter;
+      if (member.tried_at) query.can_wait_until[id] = *member.tried_at + kReportDueAfter;
     }
     if (query.members.empty()) return;
     std::ranges::stable_sort(query.members, {}, [this](const std::string& id) { return members.at(id).tried_at; });
     wanted_ += query.members.size();
     source_.want(std::move(query), [weak = weak_from_this(), now](const auto& id, const auto& report) {
       if (const auto self = weak.lock()) self->on_report(id, report, now);
+    });
+  }
+
+  // A reading that found the requests queued has started none of its own, so it takes over those that expire.
+  void continue_round(ReportTime wanted_at) {
+    if (read_at_ <= wanted_at || std::exchange(is_continuing_, true)) return;
+    source_.after({}, [weak = weak_from_this(), wanted_at] {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->is_continuing_ = false;
+      self->refresh(ReportTime::clock::now() - wanted_at);
     });
   }
 
@@ -103,7 +114,7 @@ class LatestReports::Group : public GroupReports, public std::enable_shared_from
     if (found == members.end()) return;
     MemberState& member = found->second;
     member.is_wanted = false;
-    if (!report && report.error().cause == rocketmq::NoReport::Cause::late) return;
+    if (!report && report.error().cause == rocketmq::NoReport::Cause::late) return continue_round(wanted_at);
     const ReportTime now = ReportTime::clock::now();
     member.tried_at = report ? report->requested_at : now;
     if (report) {
@@ -123,6 +134,7 @@ class LatestReports::Group : public GroupReports, public std::enable_shared_from
   ReportTime wait_until_;
   ReportTime::duration round_time_{};  // Until the last report arrived, with the time in the queue.
   std::size_t wanted_ = 0;
+  bool is_continuing_ = false;
   std::vector<std::shared_ptr<rocketmq::Wakeup>> waiting_;
 };
 

@@ -57,6 +57,12 @@ std::optional<ReportTurns::Turn> ReportTurns::admit(Queued& request, ReportGate&
 std::optional<ReportTurns::Turn> ReportTurns::next(ReportGate& gate, ReportGate::Time now) {
   for (auto& entry : brokers_) entry.second.is_full = false;
   std::erase_if(last_until_, [now](const auto& entry) { return entry.second <= now; });
+  // Every second turn is for the oldest report, so a large group's members are refreshed about as often as others.
+  const auto due_at = [&](const Group& group) {
+    return rank_of(group, now) == Rank::urgent ? group.queue.front().due_at : ReportGate::Time::max();
+  };
+  if (turns_ % 2 == 0 && !rotation_.empty())
+    rotation_.splice(rotation_.begin(), rotation_, std::ranges::min_element(rotation_, {}, due_at));
   std::array ranks{Rank::urgent, Rank::early, Rank::ordinary};
   if (turns_ % 4 == 3) ranks = {Rank::ordinary, Rank::urgent, Rank::early};
   std::optional<Turn> turn;

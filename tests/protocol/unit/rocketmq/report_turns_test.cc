@@ -65,9 +65,24 @@ TEST_F(ReportTurnsTest, RequestsThatCanWaitGiveWayUntilTheyAreDue) {
   EXPECT_EQ(next(), 2U);
   EXPECT_EQ(next(), 3U);
   now_ += std::chrono::seconds(5);
-  EXPECT_EQ(next(), 0U);
   EXPECT_EQ(next(), 4U);
+  EXPECT_EQ(next(), 0U);
   EXPECT_EQ(next(), 1U) << "a free slot is used at once";
+}
+
+TEST_F(ReportTurnsTest, TheOldestReportsGetOnlyEverySecondTurnFromTheOtherGroups) {
+  const ReportGate::Time later = now_ + std::chrono::seconds(1);
+  for (ReportTurns::Id id = 0; id < 3; ++id)
+    turns_.add(id, {std::to_string(id), {"a"}, "process", ReportGate::Retry::with_backoff, true, later});
+  for (ReportTurns::Id id = 100; id < 200; ++id)
+    turns_.add(id, {"huge", {"a"}, "process", ReportGate::Retry::with_backoff, true, now_});
+  now_ = later;
+  std::vector<ReportTurns::Id> order;
+  while (order.size() < 6) {
+    order.push_back(turns_.next(gate_, now_).value().id);
+    respond("process");
+  }
+  EXPECT_THAT(order, testing::ElementsAre(100, 0, 101, 1, 102, 2));
 }
 
 TEST_F(ReportTurnsTest, EveryBrokersPlacesAreUsedAndTheNearestFirst) {
