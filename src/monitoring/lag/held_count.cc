@@ -30,7 +30,7 @@ std::optional<queueing::HeldMessages> held_in(const wire::ConsumerRunningInfo& i
 class HeldCount {
  public:
   HeldCount(const GroupReports& reports, Deliveries& deliveries, ReportTime now)
-      : reports_(reports), deliveries_(deliveries), now_(now), oldest_report_(now) {
+      : reports_(reports), deliveries_(deliveries), now_(now) {
     has_reporters_ =
         std::ranges::any_of(reports.members, [](const auto& one) { return one.second.report.has_value(); });
   }
@@ -44,7 +44,7 @@ class HeldCount {
       ++held_.counted;
       held_.outdated += member.failure ? 1 : 0;
       for (const auto& [queue, in] : *stated) held_.queues[queue].add(in);
-      oldest_report_ = std::min(oldest_report_, member.report->requested_at);
+      report_times_.push_back(member.report->requested_at);
     } else {
       auto empty_at = member.absent_at;
       if (stated) empty_at = stated->empty() ? std::optional(member.report->requested_at) : std::nullopt;
@@ -69,9 +69,12 @@ class HeldCount {
     (held_.counted == 0 ? held_.uncounted : held_.missing) += queued_;
     if (held_.counted == 0) return std::move(held_);
     held_.queued = queued_;
-    deliveries_.confirm(held_.messages() + guess_missing(held_), oldest_report_);
-    held_.delivered_since = deliveries_.since(oldest_report_).value_or(0);
-    held_.unusual_since = deliveries_.unusual_since(oldest_report_);
+    if (report_times_.empty()) report_times_.push_back(now_);
+    std::ranges::sort(report_times_);
+    // A large group's round can span several readings, so its newer reports must suffice to show the usual rate.
+    deliveries_.confirm(held_.messages() + guess_missing(held_), report_times_[report_times_.size() / 4]);
+    held_.delivered_since = deliveries_.since(report_times_.front()).value_or(0);
+    held_.unusual_since = deliveries_.unusual_since(report_times_.front());
     return std::move(held_);
   }
 
@@ -123,7 +126,8 @@ class HeldCount {
 
   const GroupReports& reports_;
   Deliveries& deliveries_;
-  ReportTime now_, oldest_report_;
+  ReportTime now_;
+  std::vector<ReportTime> report_times_;
   Held held_;
   std::int64_t queued_ = 0, failed_ = 0;  // Members without a usable report.
   bool is_first_round_ = false;           // A member of the first reading has not had its turn.

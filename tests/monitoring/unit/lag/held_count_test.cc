@@ -203,6 +203,17 @@ TEST_F(HeldCountTest, AReportFromBeforeABurstNeverShowsThatItWasFinished) {
   for (const std::uint64_t delivered : {480U, 0U, 0U}) EXPECT_EQ(read(delivered).unusual_since, 480);
 }
 
+TEST_F(HeldCountTest, ThreeQuartersOfTheReportsShowTheUsualRate) {
+  for (int i = 0; i < 8; ++i) report(std::to_string(i), 3);
+  EXPECT_EQ(read(900).unusual_since, 900);
+  for (int i = 0; i < 5; ++i) report(std::to_string(i), 3);
+  EXPECT_EQ(read(900).unusual_since, 1'800);
+  report("5", 3);
+  const Held held = read(900);
+  EXPECT_EQ(held.unusual_since, 0);
+  EXPECT_EQ(held.delivered_since, 2'700) << "since the oldest report";
+}
+
 TEST_F(HeldCountTest, SteadyTrafficIsUsualAlthoughReportsAreRare) {
   for (int i = 0; i < 12; ++i) {
     if (i % 3 == 0) report("slow", 480);
