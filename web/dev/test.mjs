@@ -1,6 +1,6 @@
 // One step of the page's tests with the packages and the page that CMake keeps in the build tree:
 //
-//   node dev/test.mjs check|unit|browser BUILD_DIR
+//   node dev/test.mjs check|unit|browser|apache BUILD_DIR
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -36,12 +36,13 @@ if (step === 'check') {
   process.on('exit', () => rmSync(out, { recursive: true, force: true }));
   run(join(web, 'build.mjs'), '--tests', out);
   run('--test', ...testFiles(out));
-} else if (step === 'browser') {
+} else if (step === 'browser' || step === 'apache') {
   Object.assign(process.env, env);
   const { without } = await import('../../tests/browser/real.mjs');
   if (without) throw new Error(`the browser tests cannot run: ${without}`);
-  run('--test', '--test-concurrency=1', ...testFiles(join(web, '..', 'tests', 'browser')));
+  const files = testFiles(join(web, '..', 'tests', 'browser')).filter((f) => f.endsWith('/apache.test.mjs') === (step === 'apache'));
+  run('--test', '--test-concurrency=1', ...files);
 } else {
-  console.error('usage: node dev/test.mjs check|unit|browser BUILD_DIR');
+  console.error('usage: node dev/test.mjs check|unit|browser|apache BUILD_DIR');
   process.exit(2);
 }
