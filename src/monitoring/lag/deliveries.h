@@ -19,8 +19,8 @@ class Deliveries {
   // Call it with each reading. `own_share` of the offsets' advance are the group's own messages. If that is
   // unknown, the last known share counts, or else none: other groups' messages must not keep this one active.
   void add(const Offsets& offsets, std::optional<double> own_share, ReportTime read_at);
-  // Every member of the last reading was accounted for, and together they hold this many messages. No report is older
-  // than `reported_at`.
+  // Every member of the last reading was accounted for, and together they hold this many messages. At most a quarter
+  // of the reports are older than `reported_at`.
   void confirm(std::int64_t held, ReportTime reported_at);
 
   // The most that can have been delivered after `time`. Empty if no reading is that old.
