@@ -22,7 +22,10 @@ void RequestRecorder::record(ActiveRequest& request, std::string_view broker) {
   }
   const std::string_view topic = request.topic();
   // Mistyped names would use up the limited number of series, so lookups count by topic only while they can fail.
-  const auto responds = [](const ClusterPtr& one) { return one->discovery->state() == DiscoveryState::live; };
+  const auto responds = [](const ClusterPtr& one) {
+    const DiscoveryState state = one->discovery->state();
+    return state == DiscoveryState::live || state == DiscoveryState::pending;
+  };
   const bool is_routine_lookup =
       request.kind().answered_by == AnsweredBy::name_server && std::ranges::all_of(clusters_.all(), responds);
   request.reply.came_at(request.received_us);
