@@ -66,7 +66,7 @@ spec:
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
-          'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-unordered': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},
@@ -121,12 +121,14 @@ spec:
           !(('--listen=' + e.?value.orValue('')) in variables.earlierArgs))).map(c, string(c.name))
     - name: renames
       expression: variables.settings['consumer-groups'].split(',').filter(r, r != '').map(r, r.split('='))
-    - name: switchableGroups
-      expression: variables.settings['pull-via-pop-switchable'].split(',').filter(group, group != '')
-    - name: popGroups
-      expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
+    - name: unorderedGroups
+      expression: variables.settings['pull-via-pop-unordered'].split(',').filter(group, group != '')
+    - name: popGroups
+      expression: >-
+        variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.orderlyGroups +
+        variables.unorderedGroups
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -150,8 +152,8 @@ spec:
           size(variables.renames) > 0 && size(variables.bypassing) > 0 ?
             'container ' + variables.bypassing[0] + ' has its own NAMESRV_ADDR, so its consumers would stay in their ' +
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
-          variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
-            'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
+          variables.orderlyGroups.exists(group, group in variables.unorderedGroups) ?
+            'annotation gantry-sidecar/pull-via-pop-orderly: no group may also be in gantry-sidecar/pull-via-pop-unordered' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -196,8 +198,8 @@ spec:
         (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
-        variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
+        variables.unorderedGroups.map(group, '--pull-via-pop-unordered=' + group) +
         (variables.settings['pull-via-pop-concurrency'] == '' ? [] :
           ['--pull-via-pop-concurrency=' + variables.settings['pull-via-pop-concurrency']]) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
@@ -413,7 +415,7 @@ spec:
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
-          'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-unordered': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},
@@ -468,12 +470,14 @@ spec:
           !(('--listen=' + e.?value.orValue('')) in variables.earlierArgs))).map(c, string(c.name))
     - name: renames
       expression: variables.settings['consumer-groups'].split(',').filter(r, r != '').map(r, r.split('='))
-    - name: switchableGroups
-      expression: variables.settings['pull-via-pop-switchable'].split(',').filter(group, group != '')
-    - name: popGroups
-      expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
+    - name: unorderedGroups
+      expression: variables.settings['pull-via-pop-unordered'].split(',').filter(group, group != '')
+    - name: popGroups
+      expression: >-
+        variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.orderlyGroups +
+        variables.unorderedGroups
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -497,8 +501,8 @@ spec:
           size(variables.renames) > 0 && size(variables.bypassing) > 0 ?
             'container ' + variables.bypassing[0] + ' has its own NAMESRV_ADDR, so its consumers would stay in their ' +
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
-          variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
-            'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
+          variables.orderlyGroups.exists(group, group in variables.unorderedGroups) ?
+            'annotation gantry-sidecar/pull-via-pop-orderly: no group may also be in gantry-sidecar/pull-via-pop-unordered' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -602,7 +606,7 @@ spec:
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
-          'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-unordered': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},

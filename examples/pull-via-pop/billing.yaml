@@ -1,5 +1,5 @@
 # An ordinary pull consumer. It scales past the topic's 4 queues only because its name server is a proxy with
-# `--pull-via-pop billing`. Start everything with `make run-pop`.
+# `--pull-via-pop billing --pull-via-pop-unordered billing`. Start everything with `make run-pop`.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

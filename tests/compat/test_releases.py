@@ -18,6 +18,7 @@ CHANGED_FLAGS = {
     ("topic create", "-q"): "",
     ("broker", "--flush"): "sync",
     ("proxy", "--pull-via-pop-quick-takeover"): REMOVED,
+    ("proxy", "--pull-via-pop-switchable"): REMOVED,
     ("scaler", "--grpc-listen"): "127.0.0.1:6000",
     ("simulate", "--html"): REMOVED,
 }

@@ -87,6 +87,10 @@ CASES = {
         {'gantry_proxy_failures_total{request="PULL_MESSAGE",topic="a"}': ("0x30 100x30", "0+3x60")},
         {"topic": "a"},
     ),
+    "GantryProxyGroupNotConverted": (
+        {'gantry_proxy_pop_objections{group="a",reason="order"}': OFF},
+        {"group": "a", "reason": "order"},
+    ),
     "GantryProxyPopWindowWidened": (
         {'gantry_proxy_pop_widened_windows_total{group="a"}': ("0 1x59", "0x40 1x20")},
         {"group": "a"},

@@ -10,8 +10,9 @@ from . import balancers, ports
 class RollingProxies:
     """`group` is a workers.Group, which also stops the proxies. Clients use `address`."""
 
-    def __init__(self, group, *options, convert=True):
+    def __init__(self, group, *options, convert=True, executable=None):
         self._group, self._options, self._convert = group, options, convert
+        self.executable = executable  # Of the next proxy.
         self._balancer = balancers.Switch(ports.free_address())
         self.address = self._balancer.address
         self.all = []
@@ -25,7 +26,7 @@ class RollingProxies:
         # With a host name, as in Kubernetes, Java clients send no heartbeat when they reconnect.
         advertised = self.address.replace("127.0.0.1", "localhost")
         options = ("--linger", "35", "--advertise", advertised, *self._options)
-        self.all.append(self._group.proxy(*options, convert=self._convert))
+        self.all.append(self._group.proxy(*options, convert=self._convert, executable=self.executable))
         self._balancer.target = self.current.address
 
     def restart(self, convert=None):
@@ -37,7 +38,7 @@ class RollingProxies:
 
         def has_moved_all():
             try:
-                return old.converted_groups().get(self._group.name, {}).get("consumers", 0) == 0
+                return old.converted_consumers(self._group.name) == 0
             except (OSError, http.client.HTTPException, json.JSONDecodeError):  # Its exit can cut off a response.
                 return not old.runs()
 
@@ -49,6 +50,4 @@ class RollingProxies:
         old.kill()
 
     def wait_for_consumers(self, count):
-        self._group.wait(
-            lambda: self.current.converted_groups()[self._group.name]["consumers"] >= count, f"{count} consumers"
-        )
+        self._group.wait(lambda: self.current.converted_consumers(self._group.name) >= count, f"{count} consumers")

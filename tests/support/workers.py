@@ -11,16 +11,17 @@ from .history import History
 from .process import Process
 
 JAVA_SOURCE = golang.HERE.parent / "rocketmq" / "Workers.java"
+MODE_QUEUE, TERMS_QUEUE = 1023, 1022
 
 
 class Proxy(gantry.Proxy):
     """A proxy that can take over the address of a stopped one."""
 
-    def __init__(self, namesrv, options, address):
+    def __init__(self, namesrv, options, address, executable=None):
         self.address = address or ports.free_address()
         self.admin = ports.free_address()
         listen = ["--listen", self.address, "--admin-listen", self.admin]
-        self._command = [gantry.path(), "proxy", "--namesrv", namesrv, *listen, *options]
+        self._command = [executable or gantry.path(), "proxy", "--namesrv", namesrv, *listen, *options]
         self.start()
 
     def get(self, path):
@@ -36,6 +37,9 @@ class Proxy(gantry.Proxy):
     def converted_groups(self):
         """The dashboard's rows, by group."""
         return {row["group"]: row for row in json.loads(self.get("/api/proxy")).get("pull_via_pop", [])}
+
+    def converted_consumers(self, group):
+        return self.converted_groups().get(group, {}).get("consumers", 0)
 
     @property
     def pid(self):
@@ -83,18 +87,29 @@ class Group(contextlib.ExitStack):
         self.sent |= keys
         return keys
 
-    def proxy(self, *options, convert=True, address=None):
-        options += ("--pull-via-pop", self.name) if convert else ()
-        proxy = Proxy(self.server.namesrv, options, address)
+    def proxy(self, *options, convert=True, address=None, executable=None):
+        """With `convert`, it lists the group, and declares it unordered unless an option makes it orderly."""
+        if convert:
+            is_orderly = "--pull-via-pop-orderly" in options
+            options += ("--pull-via-pop", self.name, *(() if is_orderly else ("--pull-via-pop-unordered", self.name)))
+        proxy = Proxy(self.server.namesrv, options, address, executable)
         self.callback(proxy.kill)
         self.processes.append(proxy)
         return proxy
 
-    def switchable_proxy(self, *options, convert=False):
-        return self.proxy("--pull-via-pop-switchable", self.name, *options, convert=convert)
+    def switch(self, mode, *options):
+        """Without options, a switch to POP declares the group unordered."""
+        options = options or (("--unordered",) if mode == "pop" else ())
+        done = self.command("group", "switch", self.name, "--to", mode, *options, "-o", "json", timeout_s=180)
+        return json.loads(done.stdout)
 
-    def switch(self, mode):
-        return json.loads(self.command("group", "switch", self.name, "--to", mode, "-o", "json", timeout_s=180).stdout)
+    def record(self, queue=MODE_QUEUE):
+        """What the broker has stored as the group's mode, or as its terms. 0 if it has nothing."""
+        fields = {"consumerGroup": self.name, "topic": f"%RETRY%{self.name}", "queueId": queue}
+        return int(self.request(QUERY_CONSUMER_OFFSET, **fields, setZeroIfNotFound="false").fields.get("offset", 0))
+
+    def mode(self):
+        return ("unset", "pull", "pop")[self.record() % 4]
 
     def wait_for_members(self, count):
         def listed():
@@ -110,9 +125,10 @@ class Group(contextlib.ExitStack):
         fails), retry_ms (every message fails once, and each 19th retry takes this long), hang (keys whose
         handlers never return, separated by |), start (first, last, or a time in Unix seconds), also (a second topic),
         batch (messages for each call) and call_ms (replaces work_ms for the first topic, for a call of any size).
-        Go adds the option panic (a prefix of keys) and the modes broadcast, pull and suspend (for 8 s). Java adds the
-        modes lite, seek, assign, pop and suspend (after a line on its input), and the options sql, consumers (in one
-        JVM), first_work_ms (of the first of those) and ip (the start of the client ID)."""
+        Go adds the options panic (a prefix of keys) and gate (a file for which each handler waits), and the modes
+        broadcast, pull and suspend (for 8 s). Java adds the modes lite, seek, assign, pop and suspend (after a line
+        on its input), and the options sql, consumers (in one JVM), first_work_ms (of the first of those) and ip (the
+        start of the client ID)."""
         options = {"namesrv": address, "topic": self.topic, "group": self.name, **options}
         arguments = [f"-{name}={value}" for name, value in options.items()]
         home = self.directory / f"{self.name}-{len(self.processes)}"

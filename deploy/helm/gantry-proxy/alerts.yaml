@@ -82,6 +82,13 @@ groups:
         annotations:
           summary: Consumers of topic {{ $labels.topic }} keep getting errors from a proxy
           description: The log gives the reason. With a second broker, clients that name no broker need --broker-ports.
+      - alert: GantryProxyGroupNotConverted
+        expr: max by (group, reason) (gantry_proxy_pop_objections{job="gantry"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Consumers of group {{ $labels.group }} are not served by POP ({{ $labels.reason }})
+          description: They keep pulling, or a converted group refuses them. The log and the dashboard name the remedy.
       - alert: GantryProxyPopWindowWidened
         expr: sum by (group) (increase(gantry_proxy_pop_widened_windows_total{job="gantry"}[30m])) > 0
         labels: {severity: warning}

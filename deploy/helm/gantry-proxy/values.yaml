@@ -113,8 +113,8 @@ clientRate: 0
 # Groups whose pull and push consumers are served from POP. Read docs/mesh/pull-via-pop.md before changing the list.
 pullViaPop:
   groups: []
-  switchable: [] # Groups that `gantry group switch` can turn on and off while they run.
-  orderly: [] # Those of the groups that keep the order within each queue, even without queue locks.
+  orderly: [] # Groups that keep the order within each queue, even without queue locks.
+  unordered: [] # Groups whose pull consumers need no order. Pull consumers must be in one of the two lists.
   secretName: "" # A Secret whose key `credentials` holds ACCESS_KEY:SECRET_KEY lines.
   invisible: "" # Default: 30s.
   concurrency: 0 # Default: detected.

@@ -45,8 +45,8 @@ settings:
   port: {form: port, default: "19876", required: true}
   pull-via-pop: {form: groups}
   pull-via-pop-concurrency: {form: count}
-  pull-via-pop-switchable: {form: groups}
   pull-via-pop-orderly: {form: groups}
+  pull-via-pop-unordered: {form: groups}
   run-as-user: {form: user, default: "19876"}
   upstream-ca-secret: {form: secret}
   wait-for-routes: {form: boolean, default: "true", required: true}

@@ -35,22 +35,20 @@ void check_stored_offsets(const MasterGroups& master, BrokerByGroup& groups, Fin
   }
 }
 
-TopicsByGroup topics_by_group(const wire::ConsumerOffsets& stored) {
-  TopicsByGroup topics;
-  for (const std::string& key : stored.offset_table | std::views::keys) {
-    const std::size_t at = key.find('@');
-    std::set<std::string>& of_group = topics[key.substr(at + 1)];
-    if (!queueing::is_retry_topic(key)) of_group.insert(key.substr(0, at));
-  }
-  return topics;
+queueing::GroupTerms stored_terms(const wire::ConsumerOffsets& stored, const std::string& group) {
+  const auto offsets = stored.offset_table.find(queueing::retry_topic(group) + "@" + group);
+  if (offsets == stored.offset_table.end()) return {};
+  const auto found = offsets->second.find(queueing::kTermsQueueId);
+  return found == offsets->second.end() ? queueing::GroupTerms() : queueing::GroupTerms::decode(found->second);
 }
 
-boost::asio::awaitable<Result<controller::Properties>> broker_settings(rocketmq::Cluster& cluster,
-                                                                       std::string address) {
+boost::asio::awaitable<Result<pull_via_pop::BrokerFacts>> broker_facts(rocketmq::Cluster& cluster, std::string name,
+                                                                       std::string address, bool has_slaves) {
   wire::Command request = wire::make_request(wire::request_code::kGetBrokerConfig);
   const auto response = co_await cluster.call_ok(address, std::move(request));
   if (!response) co_return std::unexpected(response.error());
-  co_return controller::parse_properties(response->body);
+  pull_via_pop::BrokerFacts facts{std::move(name), response->version, response->body, has_slaves};
+  co_return facts;
 }
 
 rocketmq::ReportQuery query_for_members(const std::string& address, const std::string& group,
@@ -89,7 +87,7 @@ boost::asio::awaitable<Conversion> check_member_offsets(rocketmq::Cluster& clust
   }
   if (converted == 0) co_return Conversion();
   const std::string found = fmt::format("{} of {} consumers pull via POP", converted, members.connection_set.size());
-  const std::string advice = "give every proxy the same --pull-via-pop groups, and connect every consumer to a proxy";
+  const std::string advice = "connect every consumer to a current proxy that has its key";
   if (!native.empty()) {
     findings.add(Findings::State::failed, "group " + group,
                  fmt::format("half converted: {}, but {:?} does not", found, native.front()), advice);
@@ -160,10 +158,8 @@ class ConversionCheck {
   boost::asio::awaitable<Result<void>> check_broker(wire::BrokerData data) {
     const std::string* master = rocketmq::master_of(data);
     if (master == nullptr) co_return fail(Errc::unavailable, "it has no master");
-    auto settings = co_await broker_settings(*cluster_, *master);
-    if (!settings) co_return std::unexpected(settings.error());
-    auto runtime = co_await admin_.runtime_info(*master);
-    if (!runtime) co_return std::unexpected(runtime.error());
+    const auto broker = co_await broker_facts(*cluster_, data.broker_name, *master, data.broker_addrs.size() > 1);
+    if (!broker) co_return std::unexpected(broker.error());
     const auto stored = co_await stored_offsets(*cluster_, *master);
     if (!stored) co_return std::unexpected(stored.error());
     const auto groups = co_await admin_.groups(*master);
@@ -171,7 +167,7 @@ class ConversionCheck {
     const auto members = co_await admin_.consumer_connection(*master, group_);
     if (!members && members.error().code != Errc::not_found) co_return std::unexpected(members.error());
 
-    TopicsByGroup topics = topics_by_group(*stored);
+    pull_via_pop::TopicsByGroup topics = pull_via_pop::topics_by_group(*stored);
     if (!members && !topics.contains(group_)) co_return Result<void>();  // The group does not use this broker.
     is_known_ = true;
     for (const std::string& name : groups->subscription_group_table | std::views::keys) topics.try_emplace(name);
@@ -180,11 +176,10 @@ class ConversionCheck {
         if (!queueing::is_retry_topic(topic)) topics[group_].insert(topic);
       }
     }
-    const ConversionBroker broker{data.broker_name, std::move(*settings), (*runtime)["brokerVersionDesc"],
-                                  data.broker_addrs.size() > 1};
-    advise_on_pop_modes(broker, findings_);
-    const bool collides = advise_on_retry_topics(broker, group_, topics, findings_);
-    if (!collides) findings_.add(Findings::State::ok, "broker " + broker.name + " retry topics", "no name collides");
+    advise_on_pop_modes(*broker, stored_terms(*stored, group_).order, findings_);
+    const bool collides =
+        add_objection("group " + group_, pull_via_pop::check_retry_topics(*broker, group_, topics), findings_);
+    if (!collides) findings_.add(Findings::State::ok, "broker " + broker->name + " retry topics", "no name collides");
     if (members) co_await check_consumers(*master, *members);
     if (members) members_by_broker_.push_back(*members);
     for (const std::string& topic : topics[group_]) {
@@ -204,15 +199,16 @@ class ConversionCheck {
       if (seen_clients_.size() <= kClientsMax) query.members.push_back(client.client_id);
     }
     const auto reports = co_await cluster_->reports().request(query);
+    const ConversionTerms terms{.name_servers = cluster_->name_servers()};
     for (std::size_t i = 0; i < reports.size(); ++i) {
       const wire::Connection& client = *query.lists.front().find(query.members[i]);
       if (!reports[i] && reports[i].error().is_withheld()) {
-        advise_on_unasked_consumer(members, client, reports[i].error().message, findings_);
+        advise_on_unasked_consumer(members, client, reports[i].error().message, terms, findings_);
         continue;
       }
       std::optional<wire::ConsumerRunningInfo> report;
       if (reports[i]) report = *reports[i]->info;
-      advise_on_consumer(members, client, report, findings_);
+      advise_on_consumer(members, client, report, terms, findings_);
       if (!report || report->properties["PROP_CONSUMEORDERLY"] != "true") continue;
       for (const std::string& topic : members.subscription_table | std::views::keys) ordered_topics_.insert(topic);
     }
@@ -267,13 +263,16 @@ boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cl
   co_await check_groups(cluster->io(), "the consumers", groups, std::move(check), findings);
   if (converted.empty()) co_return;
   for (const MasterGroups& master : masters) {
-    auto settings = co_await broker_settings(*cluster, master.address);
-    if (!settings) continue;
-    const ConversionBroker broker{master.name, std::move(*settings), {}, master.has_slaves};
-    const TopicsByGroup topics = topics_by_group(master.offsets);
-    for (const std::string& group : converted) advise_on_retry_topics(broker, group, topics, findings);
-    const auto reads_here = [&topics](const std::string& group) { return topics.contains(group); };
-    if (std::ranges::any_of(converted, reads_here)) advise_on_failover_loss(broker, findings);
+    // These can come to apply after a group's conversion.
+    const auto broker = co_await broker_facts(*cluster, master.name, master.address, master.has_slaves);
+    if (!broker) continue;
+    const pull_via_pop::TopicsByGroup topics = pull_via_pop::topics_by_group(master.offsets);
+    for (const std::string& group : converted) {
+      if (!topics.contains(group)) continue;
+      const queueing::DeclaredOrder order = stored_terms(master.offsets, group).order;
+      add_objection("group " + group, pull_via_pop::check_retry_topics(*broker, group, topics), findings);
+      add_objection("group " + group, pull_via_pop::check_failover(*broker, order), findings);
+    }
   }
 }
 

@@ -47,7 +47,7 @@ void Offsets::forget_lost() {
   };
   std::vector<Lost> lost;
   for_each([&](std::string_view group, std::string_view topic, std::int32_t queue_id, std::int64_t offset) {
-    if (queue_id == queueing::kModeQueueId && queueing::is_retry_topic(topic)) return;
+    if (queueing::is_record_queue(queue_id) && queueing::is_retry_topic(topic)) return;
     const store::Queue* queue = store_.log().find(topic, queue_id);
     const std::int64_t end = queue == nullptr ? 0 : queue->max_offset();
     if (offset > end) lost.push_back({std::string(group), std::string(topic), queue_id, end});

@@ -45,12 +45,12 @@ Result<void> check_renames(const Settings& s, const std::vector<std::string>& by
 }
 
 Result<void> check_orderly_groups(const Settings& s) {
-  std::vector<std::string> converted = s.list("pull-via-pop");
-  std::ranges::copy(s.list("pull-via-pop-switchable"), std::back_inserter(converted));
-  const auto is_converted = [&](const std::string& group) { return std::ranges::count(converted, group) > 0; };
-  if (std::ranges::all_of(s.list("pull-via-pop-orderly"), is_converted)) return {};
+  const std::vector<std::string> unordered = s.list("pull-via-pop-unordered");
+  const auto is_unordered = [&](const std::string& group) { return std::ranges::count(unordered, group) > 0; };
+  if (std::ranges::none_of(s.list("pull-via-pop-orderly"), is_unordered)) return {};
   return fail(Errc::invalid_argument,
-              "annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop");
+              "annotation gantry-sidecar/pull-via-pop-orderly: no group may also be in "
+              "gantry-sidecar/pull-via-pop-unordered");
 }
 
 Result<void> check_capture(const yaml::Node& spec, const Settings& s) {

@@ -9,7 +9,10 @@
 namespace gantry::injection {
 namespace {
 
-bool may_convert(const Settings& s) { return s.has("pull-via-pop") || s.has("pull-via-pop-switchable"); }
+// A sidecar follows a switch of any group, but gets the consumers' keys only if its pod names one.
+bool may_convert(const Settings& s) {
+  return s.has("pull-via-pop") || s.has("pull-via-pop-orderly") || s.has("pull-via-pop-unordered");
+}
 
 namespace json = boost::json;
 using Texts = std::vector<std::string>;
@@ -38,9 +41,8 @@ Texts proxy_args(const Settings& s, const Options& options) {
   if (s.has("broker-ports")) args.push_back("--broker-ports=" + s["broker-ports"]);
   for (const std::string& rename : s.list("consumer-groups")) args.push_back("--consumer-group=" + rename);
   for (const std::string& group : s.list("pull-via-pop")) args.push_back("--pull-via-pop=" + group);
-  for (const std::string& group : s.list("pull-via-pop-switchable"))
-    args.push_back("--pull-via-pop-switchable=" + group);
   for (const std::string& group : s.list("pull-via-pop-orderly")) args.push_back("--pull-via-pop-orderly=" + group);
+  for (const std::string& group : s.list("pull-via-pop-unordered")) args.push_back("--pull-via-pop-unordered=" + group);
   if (s.has("pull-via-pop-concurrency")) args.push_back("--pull-via-pop-concurrency=" + s["pull-via-pop-concurrency"]);
   if (may_convert(s) && s.has("credentials-secret"))
     args.emplace_back("--pull-via-pop-credentials=/etc/gantry/credentials/credentials");

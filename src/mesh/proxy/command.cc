@@ -127,8 +127,6 @@ int check_proxy(const Config& config) {
   auto converted = config.pull_via_pop.groups;
   converted.insert(mesh.pull_via_pop.begin(), mesh.pull_via_pop.end());
   for (const std::string& group : converted) fmt::print("consumer group {}: pull via POP\n", group);
-  for (const std::string& group : config.pull_via_pop.switchable_groups)
-    fmt::print("consumer group {}: switchable\n", group);
   if (config.checks_access()) fmt::print("access control: {} clients\n", config.checks_remoting() ? "all" : "gRPC");
   fmt::print("clients: {}\nok\n", net::to_string(config.listen));
   return kDone;

@@ -63,12 +63,4 @@ std::int64_t ClientProfile::concurrency() const {
   return reported_concurrency.value_or(commits_in_pulls ? kDefaultPushConcurrency : 1);
 }
 
-bool has_custom_allocation(const wire::ConsumerRunningInfo& report) {
-  const std::string_view strategy = property_of(report, "allocateMessageQueueStrategy");
-  for (const char* stock : {"Averagely", "AveragelyByCircle", "ConsistentHash", "ByConfig"}) {
-    if (strategy.contains(fmt::format(".rebalance.AllocateMessageQueue{}@", stock))) return false;
-  }
-  return !strategy.empty();
-}
-
 }  // namespace gantry::pull_via_pop

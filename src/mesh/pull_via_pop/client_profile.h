@@ -41,7 +41,4 @@ struct ClientProfile {
   std::map<std::string, Subscription> subscriptions;  // By topic.
 };
 
-// Whether a Java client's allocation strategy may reserve queues for certain members. Other clients do not report theirs.
-bool has_custom_allocation(const wire::ConsumerRunningInfo& report);
-
 }  // namespace gantry::pull_via_pop

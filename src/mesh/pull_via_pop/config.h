@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "pull_via_pop/users.h"
+#include "queueing/mode_record.h"
 
 namespace gantry::pull_via_pop {
 
@@ -21,16 +22,17 @@ struct Settings {
 };
 
 struct Config {
-  std::set<std::string, std::less<>> groups;  // As the brokers name them.
-  // Their mode follows `gantry group switch`. Until the first switch, those that are also in `groups` are converted.
-  std::set<std::string, std::less<>> switchable_groups;
-  std::set<std::string, std::less<>> orderly_groups;  // Those of the above that always get orderly POP.
+  // Those to convert if they have no mode yet (queueing/mode_record.h), as the brokers name them.
+  std::set<std::string, std::less<>> groups;
+  std::set<std::string, std::less<>> orderly_groups, unordered_groups;  // Unless the brokers have an order for them.
   Settings settings;
   Users users;
   std::string users_file;
 
-  bool lists(std::string_view group) const { return groups.contains(group) || switchable_groups.contains(group); }
-  bool has_groups() const { return !groups.empty() || !switchable_groups.empty(); }
+  queueing::DeclaredOrder order_of(std::string_view group) const {
+    if (orderly_groups.contains(group)) return queueing::DeclaredOrder::ordered;
+    return unordered_groups.contains(group) ? queueing::DeclaredOrder::unordered : queueing::DeclaredOrder::unset;
+  }
 };
 
 }  // namespace gantry::pull_via_pop

@@ -249,14 +249,6 @@ bool Consumer::pulls_on_demand() const {
   return reports_ == Reports::unsupported && !profile_.is_push && !profile_.is_lite && !profile_.commits_in_pulls;
 }
 
-// The proxy cannot tell whether the application depends on these, so it does not refuse the consumer.
-void Consumer::warn_of_differences(const wire::MessageQueue& name) {
-  if (!profile_.is_orderly && (profile_.is_lite || pulls_on_demand()))
-    warn("pull consumers lose the order within a queue; use --pull-via-pop-orderly if they need it");
-  if (profile_.is_lite && !profile_.subscriptions.contains(name.topic))
-    warn("consumers that assign() the same queue share its messages, instead of each receiving all");
-}
-
 void Consumer::warn(const std::string& text) {
   if (group_->add_warning(text)) actions_.warnings.push_back(text);
 }

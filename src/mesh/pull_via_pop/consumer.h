@@ -224,7 +224,6 @@ class Consumer {
   bool expire_if_idle(Queues::value_type& entry, std::int64_t now_ms);
   void release_if_not_pulled(Queue& queue, std::int64_t now_ms);
   bool pulls_on_demand() const;
-  void warn_of_differences(const wire::MessageQueue& name);
   void warn(const std::string& text);
   void wake_at(std::int64_t time_ms);
   static bool is_long_poll(const wire::PullMessageRequestHeader& pull);

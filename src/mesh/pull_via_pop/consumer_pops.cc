@@ -34,7 +34,6 @@ PopGate& Consumer::gate_of(Queues::value_type& entry, std::int64_t now_ms) {
   if (!queue.gate || queue.gate->target().is_orderly != orderly) {
     queue.gate = group_->gate(name, orderly, now_ms);
     queue.topic_watch = topic_watch_of(*queue.gate);
-    warn_of_differences(name);
   }
   return *queue.gate;
 }

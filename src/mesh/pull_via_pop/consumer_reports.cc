@@ -25,8 +25,6 @@ void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::i
     return;
   }
   profile_.apply(*report);
-  if (reports_ != Reports::supported && has_custom_allocation(*report))
-    warn("a custom allocation strategy sees no other member, so queues that it reserves for some consumers go to all");
   reports_ = report->mq_table.empty() ? Reports::unsupported : Reports::supported;
   std::int64_t finished = 0, cached = 0;
   std::map<Topic*, std::int64_t> finished_by_topic;

@@ -1,6 +1,5 @@
 // Applies the brokers' responses to a Consumer.
 #include "base/parse_number.h"
-#include "pull_via_pop/broker_version.h"
 #include "pull_via_pop/consumer.h"
 #include "queueing/broker_clocks.h"
 #include "wire/codes.h"
@@ -137,7 +136,6 @@ void Consumer::skip_replayed(PoppedBatch& batch, std::int64_t now_ms) {
 void Consumer::on_gate_response(PopGate& gate, const wire::Command& response, std::int64_t now_ms) {
   if (is_unavailable(response)) group_->history().on_unavailable(gate.target().broker, now_ms);
   const Result<void> result = gate.on_response(response, now_ms);
-  if (result && is_broker_too_old(response.version)) warn(old_broker_problem(gate.target().broker));
   if (result && gate.may_lose_on_failover()) {
     warn(
         fmt::format("broker {} has replicas and {} RocksDB POP mode, where a failover can lose the messages in "

@@ -51,9 +51,31 @@ bool Group::add_warning(const std::string& text) {
   return true;
 }
 
+bool Group::add_objection(const std::shared_ptr<const Objection>& objection) {
+  std::erase_if(objections_, [](const auto& one) { return one.expired(); });
+  const bool is_new =
+      std::ranges::none_of(objections_, [&](const auto& one) { return one.lock()->reason == objection->reason; });
+  objections_.push_back(objection);
+  return is_new;
+}
+
+void Group::remember_consumer(const std::string& client_id, const std::shared_ptr<const ConsumerFacts>& facts) {
+  std::erase_if(facts_, [](const auto& entry) { return entry.second.expired(); });
+  if (!client_id.empty()) facts_[client_id] = facts;
+}
+
+std::shared_ptr<const ConsumerFacts> Group::find_consumer(const std::string& client_id) const {
+  const auto found = facts_.find(client_id);
+  return found == facts_.end() ? nullptr : found->second.lock();
+}
+
 GroupStats Group::stats(std::int64_t now_ms) const {
   GroupStats stats = totals_;
   stats.consumers = consumers_.size();
+  for (const auto& weak : objections_) {
+    const auto objection = weak.lock();
+    if (objection && stats.objections.insert(objection->reason).second) stats.warnings.push_back(objection->text());
+  }
   for (const auto& [leases, paused_queues] : consumers_) {
     stats.paused_queues += paused_queues;
     stats.held_messages += leases->size();
@@ -65,10 +87,16 @@ GroupStats Group::stats(std::int64_t now_ms) const {
   return stats;
 }
 
-const std::shared_ptr<Group>& Groups::at(const std::string& name) {
+std::shared_ptr<Group> Groups::at(const std::string& name) {
+  if (groups_.size() >= kGroupsMax && !groups_.contains(name)) return std::make_shared<Group>(name);
   std::shared_ptr<Group>& group = groups_[name];
   if (!group) group = std::make_shared<Group>(name);
   return group;
+}
+
+Group* Groups::find(const std::string& name) const {
+  const auto found = groups_.find(name);
+  return found == groups_.end() ? nullptr : found->second.get();
 }
 
 std::vector<GroupStats> Groups::stats(std::int64_t now_ms) const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "pull_via_pop/ack_history.h"
+#include "pull_via_pop/conversion_check.h"
 #include "pull_via_pop/group_stats.h"
 #include "pull_via_pop/leases.h"
 #include "pull_via_pop/pop_gate.h"
@@ -42,6 +43,12 @@ class Group {
   void on_refusal(std::string reason, bool is_first_of_consumer);
   // Returns whether the warning is new.
   bool add_warning(const std::string& text);
+  // Shows it for as long as the caller keeps it. Returns whether its reason is new.
+  bool add_objection(const std::shared_ptr<const Objection>& objection);
+
+  // Shares a consumer's facts with its other connections, for as long as any of them keeps the pointer.
+  void remember_consumer(const std::string& client_id, const std::shared_ptr<const ConsumerFacts>& facts);
+  std::shared_ptr<const ConsumerFacts> find_consumer(const std::string& client_id) const;
 
   AckHistory& history() { return history_; }
   GroupStats stats(std::int64_t now_ms) const;
@@ -52,12 +59,18 @@ class Group {
   std::map<const Leases*, std::size_t> consumers_;  // With the number of their paused queues.
   std::map<std::tuple<std::string, std::string, bool>, std::weak_ptr<PopGate>> gates_;
   std::optional<std::int64_t> quiet_at_ms_;
+  std::vector<std::weak_ptr<const Objection>> objections_;
+  std::map<std::string, std::weak_ptr<const ConsumerFacts>> facts_;  // By client ID.
 };
 
-// The converted groups of a proxy. Only configured names are added, so clients cannot create metric series.
+// The groups that a proxy lists, or whose consumers it has converted.
 class Groups {
  public:
-  const std::shared_ptr<Group>& at(const std::string& name);
+  static constexpr std::size_t kGroupsMax =
+      4'096;  // Each consumer of a further group has its own state, and no metrics.
+
+  std::shared_ptr<Group> at(const std::string& name);
+  Group* find(const std::string& name) const;
   std::vector<GroupStats> stats(std::int64_t now_ms) const;
 
  private:

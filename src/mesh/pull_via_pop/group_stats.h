@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@ struct GroupStats {
   std::uint64_t widened_windows = 0;
   std::string last_refusal;
   std::vector<std::string> warnings;
+  std::set<std::string> objections;  // The reasons for which connected consumers are not converted.
 };
 
 }  // namespace gantry::pull_via_pop

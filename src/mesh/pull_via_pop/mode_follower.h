@@ -38,6 +38,10 @@ class ModeFollower {
   }
   // Makes this consumer drain while the rest of the group is served. It lasts as long as a record that is not renewed.
   void hold(bool is_held, std::int64_t now_ms) { held_ms_ = is_held ? std::optional(now_ms) : std::nullopt; }
+  // Sets the mode for as long as no record states one.
+  void assume(bool is_pop) {
+    if (record_.mode == queueing::GroupMode::unset) is_pop_ = is_pop;
+  }
   void evict(std::int64_t now_ms);
   // Ends a hold or an eviction when it is due. Returns false if the client has kept its queues all the while.
   bool advance(std::int64_t now_ms);

@@ -24,6 +24,11 @@ void QueueStarts::expect_real_offset(const std::string& queue) {
   if (starts_.size() < kQueuesMax || starts_.contains(queue)) starts_[queue].expects_real_offset = true;
 }
 
+bool QueueStarts::expects_real_offset(const std::string& queue) const {
+  const auto found = starts_.find(queue);
+  return found != starts_.end() && found->second.expects_real_offset;
+}
+
 std::optional<std::int64_t> QueueStarts::on_real_pull(const std::string& queue, std::int64_t offset,
                                                       std::int64_t now_ms) {
   Start* start = find(queue);

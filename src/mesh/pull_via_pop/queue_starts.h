@@ -21,6 +21,7 @@ class QueueStarts {
   void on_offset_found(const std::string& queue, std::int64_t now_ms);
   // The queue's next pull may have a real offset, which is then no seek.
   void expect_real_offset(const std::string& queue);
+  bool expects_real_offset(const std::string& queue) const;
   // Returns the offset of the queue's first pull, if a real one was expected.
   std::optional<std::int64_t> on_real_pull(const std::string& queue, std::int64_t offset, std::int64_t now_ms);
   // True once for a queue whose query found no offset.

@@ -238,17 +238,16 @@ class Receive : public std::enable_shared_from_this<Receive> {
     const auto poll = client_->polls.insert(call_->peer().connection);
     wire::Command request = client_->peer->context().broker_clocks.next_attempt(pop, net::steady_now_ms());
     request.opaque = poll_id_ = client_->peer->next_poll_id();
-    client_->peer->call(std::move(request),
-                        [self = shared_from_this(), pop = std::move(pop), waits, poll](wire::Command&& response) {
-                          self->client_->polls.erase(poll);
-                          self->client_->peer->forget_poll(std::exchange(self->poll_id_, 0));
-                          if (self->client_->peer->context().broker_clocks.on_response(pop, response,
-                                                                                       net::steady_now_ms()) &&
-                              self->call_->is_open())
-                            return self->send_pop(pop, waits);
-                          self->is_busy_ = false;
-                          self->on_popped(pop.broker, waits, std::move(response));
-                        });
+    client_->peer->call(
+        std::move(request), [self = shared_from_this(), pop = std::move(pop), waits, poll](wire::Command&& response) {
+          self->client_->polls.erase(poll);
+          self->client_->peer->forget_poll(std::exchange(self->poll_id_, 0));
+          if (self->client_->peer->context().broker_clocks.on_response(pop, response, net::steady_now_ms()) &&
+              self->call_->is_open())
+            return self->send_pop(pop, waits);
+          self->is_busy_ = false;
+          self->on_popped(pop.broker, waits, std::move(response));
+        });
   }
 
   void on_popped(const std::string& broker, bool has_waited, wire::Command response) {

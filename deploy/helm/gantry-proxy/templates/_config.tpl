@@ -78,8 +78,8 @@ routes:
 {{- range .groups }}
 - --pull-via-pop={{ . }}
 {{- end }}
-{{- range .switchable }}
-- --pull-via-pop-switchable={{ . }}
+{{- range .unordered }}
+- --pull-via-pop-unordered={{ . }}
 {{- end }}
 {{- range .orderly }}
 - --pull-via-pop-orderly={{ . }}

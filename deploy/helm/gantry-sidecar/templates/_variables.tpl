@@ -77,12 +77,14 @@ evaluated on first use, so one that converts a setting is safe as long as `malfo
 {{- define "gantry-sidecar.checkVariables" -}}
 - name: renames
   expression: variables.settings['consumer-groups'].split(',').filter(r, r != '').map(r, r.split('='))
-- name: switchableGroups
-  expression: variables.settings['pull-via-pop-switchable'].split(',').filter(group, group != '')
-- name: popGroups
-  expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
 - name: orderlyGroups
   expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
+- name: unorderedGroups
+  expression: variables.settings['pull-via-pop-unordered'].split(',').filter(group, group != '')
+- name: popGroups
+  expression: >-
+    variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.orderlyGroups +
+    variables.unorderedGroups
 - name: portSettings
   expression: |-
     (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -106,8 +108,8 @@ evaluated on first use, so one that converts a setting is safe as long as `malfo
       size(variables.renames) > 0 && size(variables.bypassing) > 0 ?
         'container ' + variables.bypassing[0] + ' has its own NAMESRV_ADDR, so its consumers would stay in their ' +
         'original groups; remove the variable or set gantry-sidecar/capture' : '',
-      variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
-        'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
+      variables.orderlyGroups.exists(group, group in variables.unorderedGroups) ?
+        'annotation gantry-sidecar/pull-via-pop-orderly: no group may also be in gantry-sidecar/pull-via-pop-unordered' : '',
       variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
         'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
       variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,

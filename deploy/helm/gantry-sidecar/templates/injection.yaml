@@ -44,8 +44,8 @@ spec:
         (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
-        variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
+        variables.unorderedGroups.map(group, '--pull-via-pop-unordered=' + group) +
         (variables.settings['pull-via-pop-concurrency'] == '' ? [] :
           ['--pull-via-pop-concurrency=' + variables.settings['pull-via-pop-concurrency']]) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?

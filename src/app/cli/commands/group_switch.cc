@@ -33,6 +33,11 @@ void declare_group_switch(CLI::App& group, Invocation& invocation) {
   command.add_option("--to", options->to, "how the proxies serve the group")
       ->required()
       ->check(CLI::IsMember({"pop", "pull"}));
+  CLI::Option* orderly =
+      command.add_flag("--orderly", options->is_orderly, "keep the order within each queue, also for pull consumers");
+  command.add_flag("--unordered", options->is_unordered, "declare that the group's pull consumers need no order")
+      ->excludes(orderly);
+  command.add_flag("--force", options->is_forced, "convert a group that fails the check, and refuse no later consumer");
   add_duration(command, "--timeout", options->timeout,
                "time for the consumers to finish their messages (default: 2m without progress)")
       ->each([options](const std::string&) { options->extends_timeout = false; });

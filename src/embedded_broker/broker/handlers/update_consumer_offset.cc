@@ -22,7 +22,7 @@ void handle_update_consumer_offset(BrokerContext& broker, remoting::Request requ
   }
   if (header->queue_id < 0)
     return request.reply.send(code::kSystemError, fmt::format("QueueId {} is less than 0", header->queue_id));
-  const bool is_mode = header->queue_id == queueing::kModeQueueId && queueing::is_retry_topic(header->topic);
+  const bool is_mode = queueing::is_record_queue(header->queue_id) && queueing::is_retry_topic(header->topic);
   if (header->queue_id >= topic->queue_count() && !is_mode) {
     return request.reply.send(code::kInvalidParameter,
                               fmt::format("topic {} has no queue {}", header->topic, header->queue_id));

@@ -40,6 +40,12 @@ void write_converted_group_metrics(prometheus::TextWriter& out, std::span<const 
         &GroupStats::widened_windows);
   write("gantry_proxy_pop_refused_consumers_total", kCounter,
         "Consumer connections that were refused for their behaviour or credentials.", &GroupStats::refused_consumers);
+  out.family("gantry_proxy_pop_objections", kGauge,
+             "1 for each reason for which a connected consumer keeps pulling, or is refused by a converted group.");
+  for (const GroupStats& group : groups) {
+    for (const std::string& reason : group.objections)
+      out.sample(prometheus::labels({{"group", group.name}, {"reason", reason}}), std::uint64_t{1});
+  }
 }
 
 boost::json::array converted_groups_json(std::span<const pull_via_pop::GroupStats> groups) {

@@ -7,7 +7,7 @@
 
 #include "base/parse_number.h"
 #include "net/clock.h"
-#include "pull_via_pop/broker_version.h"
+#include "pull_via_pop/conversion_check.h"
 #include "pull_via_pop/switch_status.h"
 #include "queueing/client_id.h"
 #include "queueing/member_id.h"
@@ -37,15 +37,19 @@ class GroupSwitch {
   // Returns the number of consumers.
   Async<std::size_t> run() {
     if (auto found = co_await find_masters(); !found) co_return std::unexpected(found.error());
-    if (auto usable = co_await check_versions(); !usable) co_return std::unexpected(usable.error());
     if (auto idle = co_await await_other_switch(); !idle) co_return std::unexpected(idle.error());
     auto members = co_await survey();
     if (!members) co_return std::unexpected(members.error());
     const GroupMode target = options_.to == "pop" ? GroupMode::pop : GroupMode::pull;
-    if (std::ranges::any_of(*members, [&](const Member& member) { return member.mode != options_.to; })) {
+    if (target == GroupMode::pop) {
+      if (auto usable = co_await prepare_conversion(*members); !usable) co_return std::unexpected(usable.error());
+    }
+    const auto must_move = [&](const Member& member) { return member.mode != options_.to || changes_order_; };
+    if (std::ranges::any_of(*members, must_move)) {
       if (auto safe = co_await check_pop_mode(); !safe) co_return std::unexpected(safe.error());
       if (is_orderly_ && target == GroupMode::pop) co_await warn_of_ceiling();
       if (const auto left = co_await leave_old_mode(); !left) {
+        checks_members_ = false;
         const bool is_undone = (co_await write(record_.mode, SwitchPhase::serving)).has_value();
         held_.clear();
         (void)co_await survey();  // Tells the proxies.
@@ -53,7 +57,11 @@ class GroupSwitch {
                        is_undone ? "" : ", and continues within 10 s");
       }
     }
+    if (target == GroupMode::pop) {
+      if (auto written = co_await write_terms(); !written) co_return std::unexpected(written.error());
+    }
     held_.clear();
+    checks_members_ = false;
     auto done = co_await enter(target, SwitchPhase::serving, kSettleTime);
     if (!done)
       co_return fail(done.error().code, "{}. Run the command again to finish the switch", done.error().message);
@@ -64,6 +72,7 @@ class GroupSwitch {
   using Clock = std::chrono::steady_clock;
   using GroupMode = queueing::GroupMode;
   using SwitchPhase = queueing::SwitchPhase;
+  using DeclaredOrder = queueing::DeclaredOrder;
 
   static constexpr std::chrono::milliseconds kPoll{100}, kRenewal{1'000}, kStatusTimeout{2'000}, kSettleTime{20'000};
   static constexpr std::chrono::seconds kGroupPause{4};   // The longest time for which the whole group drains.
@@ -76,20 +85,72 @@ class GroupSwitch {
     std::int64_t record = 0;
     std::string mode{}, state{};  // Empty if it has not responded.
     std::optional<std::int64_t> uncommitted{};
+    pull_via_pop::ConsumerFacts facts{};
   };
 
-  // Every response states the broker's version, and this request needs no further permission.
-  Async<void> check_versions() {
-    if (options_.to != "pop") co_return Result<void>();
+  // Chooses the terms. Only a group that is not converted yet is checked.
+  Async<void> prepare_conversion(const std::vector<Member>& members) {
+    const auto stored = co_await read_highest(queueing::kTermsQueueId);
+    if (!stored) co_return std::unexpected(stored.error());
+    terms_ = stored_terms_ = queueing::GroupTerms::decode(*stored);
+    if (terms_.order == DeclaredOrder::unset) terms_.order = declared_;
+    const bool was_ordered = terms_.order == DeclaredOrder::ordered;
+    if (options_.is_orderly) terms_.order = DeclaredOrder::ordered;
+    if (options_.is_unordered) terms_.order = DeclaredOrder::unordered;
+    changes_order_ = was_ordered != (terms_.order == DeclaredOrder::ordered);
+
+    const bool is_converted = record_.mode == GroupMode::pop || std::ranges::count(members, "pop", &Member::mode) > 0;
+    if (options_.is_forced) terms_.waiver = queueing::Waiver::forced;
+    if (options_.is_forced || is_converted) co_return Result<void>();
+    terms_.waiver = queueing::Waiver::none;
+    checks_members_ = true;
     for (const auto& [name, address] : masters_) {
-      const wire::QueryConsumerOffsetRequestHeader header{group_, retry_topic_, queueing::kModeQueueId, false, name};
-      wire::Command request = wire::make_request(wire::request_code::kQueryConsumerOffset, header);
-      const auto response = co_await cluster_->call(address, std::move(request));
-      if (!response) co_return std::unexpected(response.error());
-      if (pull_via_pop::is_broker_too_old(response->version))
-        co_return fail(Errc::invalid_argument, "{}", pull_via_pop::old_broker_problem(name));
+      if (auto usable = co_await check_broker(name, address); !usable) co_return usable;
     }
+    co_return check_members(members);
+  }
+
+  Error refusal(const pull_via_pop::Objection& objection) const {
+    return {Errc::invalid_argument, fmt::format("{}; {}", objection.text(), pull_via_pop::override_advice(group_))};
+  }
+
+  Async<void> check_broker(std::string name, std::string address) {
+    const auto config = co_await cluster_->call(address, wire::make_request(wire::request_code::kGetBrokerConfig));
+    if (!config) co_return std::unexpected(config.error());
+    pull_via_pop::BrokerFacts broker{name, config->version, std::nullopt, replicated_.contains(name)};
+    if (config->code == wire::response_code::kSuccess) broker.settings = config->body;
+    if (const auto objection = pull_via_pop::check_broker(broker, terms_.order))
+      co_return std::unexpected(refusal(*objection));
+
+    const auto offsets =
+        co_await cluster_->call(address, wire::make_request(wire::request_code::kGetAllConsumerOffset));
+    if (!offsets) co_return std::unexpected(offsets.error());
+    const auto stored = wire::decode_body<wire::ConsumerOffsets>(offsets->body);
+    if (!stored) co_return Result<void>();  // The user may not see other groups.
+    pull_via_pop::TopicsByGroup topics = pull_via_pop::topics_by_group(*stored);
+    for (const std::string& topic : topics_) {
+      if (topic != retry_topic_) topics[group_].insert(topic);
+    }
+    if (const auto objection = pull_via_pop::check_retry_topics(broker, group_, topics))
+      co_return std::unexpected(refusal(*objection));
     co_return Result<void>();
+  }
+
+  // The proxies learn more about their consumers during the switch, so every survey ends with this.
+  Result<void> check_members(const std::vector<Member>& members) const {
+    for (const Member& member : members) {
+      const auto objection = checks_members_ ? pull_via_pop::check_consumer(member.facts, terms_) : std::nullopt;
+      if (!objection) continue;
+      return std::unexpected(
+          in_context(fmt::format("consumer {:?}", queueing::shown_client_id(member.id)), refusal(*objection)));
+    }
+    return {};
+  }
+
+  Async<void> write_terms() {
+    if (terms_ == stored_terms_) co_return Result<void>();
+    terms_.written_ms = std::max<std::int64_t>(net::unix_now_ms(), stored_terms_.written_ms + 1);
+    co_return co_await write_all(queueing::kTermsQueueId, terms_.encode());
   }
 
   // In RocksDB mode, pulls and POPs share one position. A long poll that ends after the switch would move it past messages.
@@ -175,22 +236,29 @@ class GroupSwitch {
       if (master == nullptr)
         co_return fail(Errc::unavailable, "broker {} has no master; switch when it has one", broker.broker_name);
       masters_[broker.broker_name] = *master;
+      if (broker.broker_addrs.size() > 1) replicated_.insert(broker.broker_name);
     }
     co_return Result<void>();
   }
 
   Async<queueing::ModeRecord> read() {
+    const auto highest = co_await read_highest(queueing::kModeQueueId);
+    if (!highest) co_return std::unexpected(highest.error());
+    co_return queueing::ModeRecord::decode(*highest);
+  }
+
+  Async<std::int64_t> read_highest(std::int32_t queue_id) {
     std::vector<Async<std::optional<std::int64_t>>> requests;
     requests.reserve(masters_.size());
     for (const auto& [name, address] : masters_)
-      requests.push_back(admin_.committed(address, group_, {name, queueing::kModeQueueId, retry_topic_}));
+      requests.push_back(admin_.committed(address, group_, {name, queue_id, retry_topic_}));
     const auto responses = co_await rocketmq::gather(cluster_->io(), std::move(requests));
     std::int64_t highest = 0;
     for (const auto& stored : responses) {
       if (!stored) co_return std::unexpected(stored.error());
       highest = std::max(highest, stored->value_or(0));
     }
-    co_return queueing::ModeRecord::decode(highest);
+    co_return highest;
   }
 
   // A command that is alive renews its record every second.
@@ -209,10 +277,13 @@ class GroupSwitch {
       co_return fail(Errc::unavailable, "another command is switching group {}; wait until it ends", group_);
     record_ = {std::max<std::int64_t>(net::unix_now_ms(), record_.written_ms + 1), mode, phase};
     written_at_ = Clock::now();
+    co_return co_await write_all(queueing::kModeQueueId, record_.encode());
+  }
+
+  Async<void> write_all(std::int32_t queue_id, std::int64_t value) {
     std::vector<Async<wire::Command>> requests;
     for (const auto& [name, address] : masters_) {
-      const wire::UpdateConsumerOffsetRequestHeader header{group_, retry_topic_, queueing::kModeQueueId,
-                                                           record_.encode(), name};
+      const wire::UpdateConsumerOffsetRequestHeader header{group_, retry_topic_, queue_id, value, name};
       requests.push_back(
           cluster_->call_ok(address, wire::make_request(wire::request_code::kUpdateConsumerOffset, header)));
     }
@@ -320,6 +391,7 @@ class GroupSwitch {
       if (!member) co_return std::unexpected(member.error());
       members.push_back(std::move(*member));
     }
+    if (auto usable = check_members(members); !usable) co_return std::unexpected(usable.error());
     co_return members;
   }
 
@@ -327,6 +399,7 @@ class GroupSwitch {
     const wire::GetConsumerRunningInfoRequestHeader header{group_, id, false};
     wire::Command request = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
     request.fields.add(queueing::kSwitchField, "true");
+    if (options_.to == "pop" && !options_.is_forced) request.fields.add(pull_via_pop::kSwitchCheckField, "true");
     if (held_.contains(id)) request.fields.add(pull_via_pop::kSwitchHoldField, "true");
     const auto response = co_await cluster_->call(address, std::move(request), kStatusTimeout);
     Member member{id};
@@ -336,10 +409,20 @@ class GroupSwitch {
     auto info = wire::decode_body<wire::ConsumerRunningInfo>(response->body);
     if (!info || !info->properties.contains(queueing::kSwitchField)) {
       co_return fail(Errc::invalid_argument,
-                     "consumer {:?} is not behind a proxy with --pull-via-pop-switchable {}; add that flag to every "
-                     "proxy of the group",
-                     queueing::shown_client_id(id), group_);
+                     "consumer {:?} is not behind a proxy, or behind one that is older than this command; connect it "
+                     "to a current proxy, or stop it",
+                     queueing::shown_client_id(id));
     }
+    if (info->properties.contains(pull_via_pop::kSwitchKeylessProperty)) {
+      co_return fail(Errc::invalid_argument,
+                     "proxy {:?} lacks the key of consumer {:?}, and cannot follow the group's mode; give it "
+                     "--pull-via-pop-credentials or --acl",
+                     info->properties[pull_via_pop::kSwitchKeylessProperty], queueing::shown_client_id(id));
+    }
+    member.facts = pull_via_pop::ConsumerFacts::decode(info->properties);
+    const std::string declared = info->properties[pull_via_pop::kSwitchDeclaredProperty];
+    if (!declared.empty())
+      declared_ = std::max(declared_, declared == "ordered" ? DeclaredOrder::ordered : DeclaredOrder::unordered);
     if (!info->properties.contains(pull_via_pop::kSwitchUncommittedProperty)) can_hold_ = false;
     if (info->properties.contains(pull_via_pop::kSwitchOrderlyProperty)) is_orderly_ = true;
     // With a port for each broker, only that broker reaches the consumer's connection.
@@ -356,9 +439,12 @@ class GroupSwitch {
     co_return member;
   }
 
-  // The proxies return POP retries through the group's retry topic, which lite pull consumers do not read.
+  // The proxies return POP retries through the group's retry topic, which lite pull consumers do not read. Nor does
+  // an orderly POP read them.
   Async<void> check_retries() {
-    if (options_.to == "pop" || topics_.contains(retry_topic_)) co_return Result<void>();
+    const bool are_read =
+        options_.to == "pop" ? !changes_order_ || !options_.is_orderly : topics_.contains(retry_topic_);
+    if (are_read) co_return Result<void>();
     for (const std::string& topic : topics_) {
       const std::vector<std::string> names{wire::pop_retry_topic_v1(topic, group_),
                                            wire::pop_retry_topic_v2(topic, group_)};
@@ -380,7 +466,7 @@ class GroupSwitch {
       if (!committed) co_return std::unexpected(committed.error());
       if (*end > committed->value_or(0)) {
         co_return fail(Errc::unavailable,
-                       "{} messages wait in {}, and these consumers read them only through POP; "
+                       "{} messages wait in {}, and these consumers read them only through POP without order; "
                        "try again when they are consumed",
                        *end - committed->value_or(0), topic);
       }
@@ -405,6 +491,10 @@ class GroupSwitch {
   std::set<std::string> held_;                  // The consumers that drain while the others are served.
   bool can_hold_ = true;                        // No proxy is too old for that.
   bool is_orderly_ = false;
+  std::set<std::string> replicated_;               // The brokers that have slaves.
+  DeclaredOrder declared_ = DeclaredOrder::unset;  // By the proxies' flags. Ordered wins.
+  queueing::GroupTerms stored_terms_, terms_;
+  bool changes_order_ = false, checks_members_ = false;
   Clock::time_point written_at_, drain_deadline_;
   Clock::duration survey_time_{};
   std::size_t consumers_ = 0;

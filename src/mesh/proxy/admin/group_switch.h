@@ -16,7 +16,9 @@ struct SwitchRequest {
   std::string group;
   std::string to;                                               // "pop" or "pull".
   std::chrono::microseconds timeout = std::chrono::minutes(2);  // For the consumers to finish their messages.
-  bool extends_timeout = true;  // It starts again whenever the slow consumers make progress.
+  bool extends_timeout = true;                    // It starts again whenever the slow consumers make progress.
+  bool is_orderly = false, is_unordered = false;  // Without either, the recorded order or the proxies' flags apply.
+  bool is_forced = false;                         // Skips the check, also for later members.
 };
 
 // Returns the number of consumers. `request` must outlive the call.

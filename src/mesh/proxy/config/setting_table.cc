@@ -179,12 +179,12 @@ settings::Table acl_settings(Config& config) {
 settings::Table pull_via_pop_settings(Config& config) {
   auto& c = config.pull_via_pop;
   return {
-      {"--pull-via-pop", "serve this group's pull and push consumers from POP; repeatable",
+      {"--pull-via-pop", "serve this group's pull and push consumers from POP, unless it is pulling; repeatable",
        List{store_parsed(c.groups, parse_group_names), "GROUP"}},
-      {"--pull-via-pop-switchable", "let `gantry group switch` turn POP on and off for this group; repeatable",
-       List{store_parsed(c.switchable_groups, parse_group_names), "GROUP"}},
       {"--pull-via-pop-orderly", "keep the order within each queue for this converted group; repeatable",
        List{store_parsed(c.orderly_groups, parse_group_names), "GROUP"}},
+      {"--pull-via-pop-unordered", "declare that this group's pull consumers need no order; repeatable",
+       List{store_parsed(c.unordered_groups, parse_group_names), "GROUP"}},
       {"--pull-via-pop-credentials", "file of ACCESS_KEY:SECRET_KEY lines, for converted consumers that sign requests",
        key_file(config, c.users_file, load_consumer_keys)},
       {"--pull-via-pop-invisible", "time until a failed proxy's messages are redelivered (default: 30s)",

@@ -5,8 +5,8 @@ namespace gantry::proxy {
 Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environment) {
   const Config& config = environment.config;
   for (const std::string& group : config.pull_via_pop.orderly_groups) {
-    if (!config.pull_via_pop.lists(group))
-      return fail(Errc::invalid_argument, "--pull-via-pop-orderly {0} needs --pull-via-pop {0}", group);
+    if (config.pull_via_pop.unordered_groups.contains(group))
+      return fail(Errc::invalid_argument, "--pull-via-pop-orderly {0} contradicts --pull-via-pop-unordered {0}", group);
   }
   std::vector<FilterFactory> filters;
   filters.push_back(offset_query_filter());
@@ -18,15 +18,13 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   if (config.checks_access()) filters.push_back(authorization_filter(environment));
   filters.push_back(lite_support_filter());
   if (!config.broker_port_range) filters.push_back(unnamed_broker_filter());
-  if (config.pull_via_pop.has_groups()) {
-    filters.push_back(orderly_takeover_filter(config));
-    filters.push_back(pull_via_pop_filter(environment));
-    filters.push_back(retry_origin_filter(environment));
-  }
-  filters.push_back(virtual_offset_guard_filter(environment));
+  if (!config.pull_via_pop.groups.empty()) filters.push_back(orderly_takeover_filter(config));
+  filters.push_back(pull_via_pop_filter(environment));
+  filters.push_back(retry_origin_filter(environment));
+  filters.push_back(virtual_offset_guard_filter());
   filters.push_back(pop_leftovers_filter(environment));
   filters.push_back(producer_registration_filter());
-  filters.push_back(member_list_filter());
+  filters.push_back(member_list_filter(environment.scope));
   filters.push_back(transaction_check_filter());
   filters.push_back(topic_deletion_filter(environment));
   if (!config.keep_store_hosts) filters.push_back(store_host_filter(environment.addresses));

@@ -35,7 +35,7 @@ FilterFactory authentication_filter(const FilterEnvironment& environment);
 FilterFactory authorization_filter(const FilterEnvironment& environment);
 FilterFactory group_rename_filter(const Config& config);
 FilterFactory lite_support_filter();
-FilterFactory member_list_filter();
+FilterFactory member_list_filter(net::Scope& scope);
 FilterFactory offset_query_filter();
 FilterFactory orderly_takeover_filter(const Config& config);
 FilterFactory pop_leftovers_filter(const FilterEnvironment& environment);
@@ -48,7 +48,7 @@ FilterFactory store_host_filter(const AdvertisedAddresses& addresses);
 FilterFactory topic_deletion_filter(const FilterEnvironment& environment);
 FilterFactory transaction_check_filter();
 FilterFactory unnamed_broker_filter();
-FilterFactory virtual_offset_guard_filter(const FilterEnvironment& environment);
+FilterFactory virtual_offset_guard_filter();
 
 // The factory of a filter without per-connection state.
 inline FilterFactory shared_filter(std::shared_ptr<Filter> filter) {

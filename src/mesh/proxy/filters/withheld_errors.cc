@@ -28,14 +28,14 @@ class WithheldReply {
 
 }  // namespace
 
-void withhold_errors_from_go(net::Scope& scope, ActiveRequest& request) {
+void withhold_errors_from_go(net::Scope& scope, ActiveRequest& request, std::optional<std::int32_t> only) {
   if (wire::language_name(request.command.language) != "GO" || request.command.is_oneway()) return;
   WithheldReply reply(request.from, std::move(request.reply));
-  request.reply = remoting::Reply(request.command, [&scope, client = std::weak_ptr(request.from),
+  request.reply = remoting::Reply(request.command, [&scope, only, client = std::weak_ptr(request.from),
                                                     reply = std::move(reply)](wire::Command&& response) mutable {
     const auto peer = client.lock();
-    if (response.code == wire::response_code::kSuccess || !peer || !peer->is_open())
-      return reply.send(std::move(response));
+    const bool is_withheld = only ? response.code == *only : response.code != wire::response_code::kSuccess;
+    if (!is_withheld || !peer || !peer->is_open()) return reply.send(std::move(response));
     scope.after(kWithheldTime, [reply = std::move(reply), response = std::move(response)]() mutable {
       reply.send(std::move(response));
     });

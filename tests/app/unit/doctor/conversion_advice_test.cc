@@ -5,36 +5,17 @@
 namespace gantry::doctor {
 namespace {
 
-TEST(ConversionAdvice, FailsForBrokersThatCannotServeAConvertedGroup) {
-  const controller::Properties rocksdb{{"popConsumerKVServiceEnable", "true"}};
-  const std::pair<ConversionBroker, bool> cases[] = {
-      {{"b", {}, "V5_3_3"}, false},
-      {{"b", rocksdb, "V5_5_0"}, false},
-      {{"b", rocksdb, "V5_3_3"}, true},
-      {{"b", rocksdb, "V5_5_0", true}, true},
-      {{"b", {{"popConsumerKVServiceEnable", "true"}, {"enableControllerMode", "true"}}, "V5_5_0"}, true},
-      {{"b", {{"enableControllerMode", "true"}}, "V5_5_0", true}, false},
-      {{"b", {}, "V4_9_8"}, true},
-      {{"b", {}, "V5_0_0"}, true},
-      {{"b", {}, "V5_1_0"}, false},
-      {{"b", {{"timerWheelEnable", "false"}}, "V5_3_3"}, true},
+TEST(ConversionAdvice, FailsIfTheCheckObjectsToABroker) {
+  const std::pair<pull_via_pop::BrokerFacts, bool> cases[] = {
+      {{"b", 479, ""}, false},
+      {{"b", 513, "popConsumerKVServiceEnable=true"}, false},
+      {{"b", 513, "popConsumerKVServiceEnable=true", true}, true},
   };
   for (const auto& [broker, fails] : cases) {
     Findings findings;
-    advise_on_pop_modes(broker, findings);
-    EXPECT_EQ(findings.failed(), fails) << broker.release;
+    advise_on_pop_modes(broker, queueing::DeclaredOrder::unset, findings);
+    EXPECT_EQ(findings.failed(), fails) << *broker.settings;
   }
-}
-
-TEST(ConversionAdvice, FindsBothKindsOfCollidingRetryTopic) {
-  const auto collides = [](const TopicsByGroup& topics, const char* second_names) {
-    Findings findings;
-    return advise_on_retry_topics({"b", {{"enableRetryTopicV2", second_names}}, {}}, "g", topics, findings);
-  };
-  EXPECT_TRUE(collides({{"g", {"t"}}, {"g_t", {}}}, "false"));
-  EXPECT_TRUE(collides({{"g", {"a_b"}}, {"g_a", {"b"}}}, "false"));
-  EXPECT_FALSE(collides({{"g", {"t"}}, {"g_u", {"t"}}}, "false"));
-  EXPECT_FALSE(collides({{"g", {"t"}}, {"g_t", {}}}, "true"));
 }
 
 TEST(ConversionAdvice, WarnsOfClientsThatNameNoBroker) {
@@ -57,7 +38,7 @@ TEST(ConversionAdvice, WarnsOfClientsThatNameNoBroker) {
 TEST(ConversionAdvice, FailsForUnknownConsumersAndForAssignedQueues) {
   const auto fails = [](const std::optional<wire::ConsumerRunningInfo>& report) {
     Findings findings;
-    advise_on_consumer({}, {}, report, findings);
+    advise_on_consumer({}, {}, report, {}, findings);
     return findings.failed();
   };
   wire::ConsumerRunningInfo lite;

@@ -146,7 +146,7 @@ def test_doctor_and_the_switch_warn_of_an_ordered_queue_near_its_ceiling(new_gro
         return json.dumps(json.loads(done.stdout)).count("ordered conversion delivers at most")
 
     group = new_group(distant, queues=1)
-    group.start(client, group.switchable_proxy().address, mode="orderly", start="first")
+    group.start(client, group.proxy(convert=False).address, mode="orderly", start="first")
     group.drain(group.send(1))
     group.wait(group.committed, "a commit")
     assert warnings() == 0

@@ -57,10 +57,16 @@ def test_messages_in_progress_survive_the_master_and_their_proxy(new_pair, new_g
 
 @pytest.mark.long
 @pytest.mark.seconds(400)
-def test_rocksdb_mode_is_reported_and_a_surviving_proxy_loses_nothing(new_pair, new_group, client):
+def test_rocksdb_mode_needs_force_and_a_surviving_proxy_loses_nothing(new_pair, new_group, client):
     pair = new_pair(*ROCKSDB)
     group = new_group(pair)
     proxy = group.proxy("--pull-via-pop-invisible=5s")
+    pulling = group.start(client, proxy.address)
+    group.wait(lambda: f"group {group.name} is not converted" in proxy.tail(), "the objection")
+    assert WARNING in proxy.tail() and group.mode() == "unset"
+    pulling.stop()
+    assert WARNING in group.command("group", "switch", group.name, "--to", "pop", check=False).stderr
+    group.switch("pop", "--force")
     stuck = hold_messages(pair, group, proxy, client)
     assert WARNING in proxy.tail() and WARNING in str(stats(proxy, group)["warnings"])
     assert WARNING in str(doctor(group, "--pull-via-pop", group.name))

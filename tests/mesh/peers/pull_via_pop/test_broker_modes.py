@@ -128,6 +128,7 @@ def test_the_retries_of_a_group_with_a_colliding_name_stay_there(group_with, cli
     proxy = group.proxy()
     group.send(4)
     group.start(client, proxy.address)
+    group.drain()  # The other group comes after the conversion, which it would otherwise prevent.
     other.send(5, "other")
     other.start(client, other.server.namesrv, group=name, fail="other-3", retries=2)
     other.wait(lambda: len(other.history.of("failed")) >= 3, "retries")

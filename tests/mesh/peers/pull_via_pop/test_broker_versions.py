@@ -16,7 +16,7 @@ def apache(request, tmp_path_factory):
 def test_each_failed_message_is_retried_after_a_switch(new_group, apache):
     """It uses the broker's counts. A cold broker makes the producer repeat sends, and the consumer retry by itself."""
     group = new_group(apache)
-    group.start("go", group.switchable_proxy().address, retry_ms=1, start="first")
+    group.start("go", group.proxy(convert=False).address, retry_ms=1, start="first")
     group.wait_for_members(1)
     group.switch("pop")
     group.drain(group.send(100))
@@ -56,15 +56,14 @@ def test_the_messages_of_a_killed_consumer_go_to_another(new_group, apache):
     assert group.history.repeats() == 10
 
 
-def test_rocketmq_5_0_is_refused_and_a_running_group_gets_a_warning(new_group, tmp_path):
+def test_a_group_on_rocketmq_5_0_keeps_pulling(new_group, tmp_path):
     with servers.java_running(None, tmp_path / "broker", version="5.0.0") as server:
         group = new_group(server)
-        proxy = group.switchable_proxy(convert=True)
+        proxy = group.proxy()
         group.start("go", proxy.address, start="first")
         group.drain(group.send(10))
-        assert "older than RocketMQ 5.1" in proxy.tail()
+        assert "older than RocketMQ 5.1" in proxy.tail() and proxy.converted_consumers(group.name) == 0
         doctor = group.command("doctor", "--pull-via-pop", group.name, check=False, timeout_s=60)
-        assert doctor.returncode == 1 and "upgrade to RocketMQ 5.1" in doctor.stdout
-        group.switch("pull")
+        assert doctor.returncode == 1 and "older than RocketMQ 5.1" in doctor.stdout
         refused = group.command("group", "switch", group.name, "--to", "pop", check=False)
         assert refused.returncode != 0 and "older than RocketMQ 5.1" in refused.stderr

@@ -36,6 +36,7 @@ class Case:
     ordered: bool = False  # Each queue's deliveries come in the same order too.
     repeats: bool = False  # The number of deliveries may differ.
     refused: bool = False
+    objection: str = ""  # Why it keeps pulling.
     go: tuple = ()
 
 
@@ -61,12 +62,12 @@ CASES = [
     Case("lite-pause"),
     Case("lite-retry", repeats=True),
     Case("lite-retrycommitted", repeats=True),
-    Case("lite-assign", FIRST_QUEUE, repeats=True),
+    Case("lite-assign", FIRST_QUEUE, objection="uses assign()"),
     Case("lite-seekbegin", refused=True),
     Case("lite-seekend", keys(queues=[1]), refused=True),
     Case("manual-default", repeats=True),
     Case("manual-blocking", repeats=True),
-    Case("manual-ownoffsets", refused=True),
+    Case("manual-ownoffsets", objection="are pulling"),
     Case("boot-retry"),
     Case("boot-retryorderly", ordered=True),
     Case("boot-receive", ordered=True),
@@ -142,6 +143,9 @@ def results(java_server, tmp_path_factory):
         arrived = row["refused_consumers"] if case.refused else case.wanted <= converted.done
         return case.wanted <= plain.done and arrived and not dead
 
+    def is_decided(case, row):
+        return (row["warnings"] if case.objection else row["consumers"]) and histories[f"plain-{case.name}"].done
+
     def wait_for_all(condition, what):
         def is_met():
             time.sleep(1)
@@ -157,6 +161,7 @@ def results(java_server, tmp_path_factory):
     send(java_server, range(BACKLOG))
     with contextlib.ExitStack() as stack:
         options = [f"--pull-via-pop=pop-{case.name}" for case in cases]
+        options += [f"--pull-via-pop-unordered=pop-{case.name}" for case in cases if case.name != "lite-orderly"]
         proxy = Proxy(java_server.namesrv, [*options, "--pull-via-pop-orderly=pop-lite-orderly"], None)
         stack.callback(proxy.kill)
         runs = [(case, group) for case in cases for group in groups_of(case)]
@@ -173,7 +178,7 @@ def results(java_server, tmp_path_factory):
                     *case.go,
                 ]
                 stack.callback(Process(command, env={"HOME": str(home)}, on_line=histories[group].read).kill)
-        wait_for_all(lambda case, row: row["consumers"] and histories[f"plain-{case.name}"].done, "conversion")
+        wait_for_all(is_decided, "conversion")
         send(java_server, range(BACKLOG, TOTAL))
         wait_for_all(
             lambda case, row: is_complete(case, row) and (case.refused or not row["held_messages"]), "delivery"
@@ -194,7 +199,8 @@ def test_a_converted_consumer_gets_the_same_messages_or_is_refused(results, case
         assert row["refused_consumers"] == 1 and "cannot seek" in row["last_refusal"]
         return
     assert converted.done == plain.done == case.wanted
-    assert row["messages"] > 0 and (row["held_messages"], row["refused_consumers"]) == (0, 0)
+    assert (row["messages"] > 0) != bool(case.objection) and case.objection in str(row["warnings"])
+    assert (row["held_messages"], row["refused_consumers"]) == (0, 0)
     if not case.repeats:
         assert sorted(deliveries(converted)) == sorted(deliveries(plain))
     if case.ordered:

@@ -1,5 +1,6 @@
 """Unordered consumers: sharing, filters, retries and failures."""
 
+import re
 import signal
 
 import pytest
@@ -106,16 +107,20 @@ def test_two_brokers_with_ports_of_their_own(new_group, client, tmp_path):
 
 
 def test_a_go_consumer_retries_a_message_that_it_cannot_send_back(new_group, client, binary, tmp_path):
-    server = gantry.Broker(binary, tmp_path / "broker")
+    """The handler fails only after the broker has stopped, and after a rebalance, which must not drop the queue."""
+    server, gate = gantry.Broker(binary, tmp_path / "broker"), tmp_path / "gate"
     try:
         group = new_group(server)
         group.send(1)
         proxy = group.proxy(convert=False)
-        group.start(client, proxy.address, work_ms=2_000, fail="m-0")
+        group.start(client, proxy.address, gate=gate, fail="m-0")
         group.wait(lambda: group.history.events, "delivery")
     finally:
         server.stop()
     with proxy:  # It stops while it holds an error back.
+        failed_rebalance = re.compile(r'gantry_proxy_failures_total{.*request="GET_CONSUMER_LIST_BY_GROUP".*} [1-9]')
+        group.wait(lambda: failed_rebalance.search(proxy.get("/metrics")), "a rebalance")
+        gate.touch()
         group.wait(lambda: len(group.history.of("failed")) >= 2, "second attempt")
 
 

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.seconds(280)
 APACHE = ("apache", "newest")  # The embedded broker would hide the losses.
 
 
-def leave_messages(group, count):
+def leave_messages(group, count, switches_off=True):
     """Leaves messages in the POP retry topic, as a converted consumer does when it stops."""
     keys = group.send(count, "left")
     proxy = group.proxy()
@@ -23,6 +23,8 @@ def leave_messages(group, count):
     consumer.stop()
     group.wait(lambda: group.redeliveries() == count and group.committed() == count, "the POP retries")
     proxy.kill()
+    if switches_off:
+        group.switch("pull")
     group.history.events.clear()
     return keys
 
@@ -95,7 +97,7 @@ def test_a_group_that_uses_pop_keeps_its_retries(new_group, client, sign):
 @peers("apache-go", brokers=APACHE)
 def test_a_redelivery_that_fails_is_stored_under_its_own_topic(new_group, client):
     group = new_group()
-    leave_messages(group, 1)
+    leave_messages(group, 1, switches_off=False)
     group.start(client, group.proxy().address, fail="left-0", retries=2)
     group.wait(group.dead_letters, "dead letter")
     pull = {"consumerGroup": "reader", "queueId": 0, "queueOffset": 0, "maxMsgNums": 32, "sysFlag": 4}
@@ -109,7 +111,7 @@ def test_a_redelivery_that_fails_is_stored_under_its_own_topic(new_group, client
 @peers("embedded-go", brokers=("embedded", "newest"), clients=["go"])
 def test_the_mode_follows_a_group_to_another_cluster(new_group, client, tmp_path):
     group = new_group()
-    first = group.start(client, group.switchable_proxy().address)
+    first = group.start(client, group.proxy(convert=False).address)
     group.wait_for_members(1)
     group.switch("pop")
     first.stop()
@@ -119,7 +121,8 @@ def test_the_mode_follows_a_group_to_another_cluster(new_group, client, tmp_path
         gantry.command("topic", "create", topic, "--queues", 1, "-n", second.namesrv)
     config = tmp_path / "proxy.yaml"
     config.write_text(f"clusters: {{a: '{group.server.namesrv}', b: '{second.namesrv}'}}")
-    both = group.switchable_proxy("--config", config, *(f"--broker-port=broker-{n}={ports.free(1)}" for n in "ab"))
+    broker_ports = (f"--broker-port=broker-{name}={ports.free(1)}" for name in "ab")
+    both = group.proxy("--config", config, *broker_ports, convert=False)
     moving = group.start(client, both.address)
     record = {"consumerGroup": group.name, "topic": f"%RETRY%{group.name}", "queueId": "1023"}
     group.wait(lambda: wire.call(second.broker, QUERY_CONSUMER_OFFSET, record).code == 0, "the copied record")
@@ -128,7 +131,7 @@ def test_the_mode_follows_a_group_to_another_cluster(new_group, client, tmp_path
     moving.stop()
 
     group.server = second
-    last = group.switchable_proxy()
+    last = group.proxy(convert=False)
     group.start(client, last.address)
     group.drain(group.send(5))
-    group.wait(lambda: last.converted_groups()[group.name]["consumers"] == 1, "a converted consumer")
+    group.wait(lambda: last.converted_consumers(group.name) == 1, "a converted consumer")

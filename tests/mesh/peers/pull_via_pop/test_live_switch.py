@@ -27,7 +27,7 @@ CASES = [
 
 
 def converted(proxies, group):
-    return sum(proxy.converted_groups()[group.name]["consumers"] for proxy in proxies)
+    return sum(proxy.converted_consumers(group.name) for proxy in proxies)
 
 
 def send_and_wait_for_delivery(group, mode, name):
@@ -57,13 +57,13 @@ def switch_back_and_forth(group, proxies, client, mode="push", **options):
 @pytest.mark.parametrize(("broker", "client", "mode"), CASES)
 def test_a_switch_in_either_direction_loses_and_repeats_nothing(new_group, client, mode):
     group = new_group(queues=4)
-    switch_back_and_forth(group, [group.switchable_proxy() for _ in range(2)], client, mode)
+    switch_back_and_forth(group, [group.proxy(convert=False) for _ in range(2)], client, mode)
 
 
 @pytest.mark.parametrize("broker", ["embedded", pytest.param("apache", marks=pytest.mark.long)])
 def test_gantry_consume_can_be_switched(new_group):
     group = new_group(queues=4)
-    command = gantry.path(), "consume", "--namesrv", group.switchable_proxy().address, "-t", group.topic
+    command = gantry.path(), "consume", "--namesrv", group.proxy(convert=False).address, "-t", group.topic
     consumers = [Process([*command, "-g", group.name, "-o", "json"]) for _ in range(2)]
     for consumer in consumers:
         group.callback(consumer.kill)
@@ -85,9 +85,9 @@ def two_brokers(tmp_path_factory):
         yield types.SimpleNamespace(namesrv=two.namesrv, broker=two.brokers["broker-a"], brokers=two.brokers)
 
 
-def proxy_with_broker_ports(group, **options):
+def proxy_with_broker_ports(group, convert=False):
     first = ports.free(6)  # The range must end below the VIP channel of the next port.
-    return group.switchable_proxy(f"--broker-ports={first}-{first + 3}", **options)
+    return group.proxy(f"--broker-ports={first}-{first + 3}", convert=convert)
 
 
 @pytest.mark.long
@@ -119,7 +119,7 @@ def test_in_rocksdb_mode_only_a_stopped_group_is_switched(new_group, client, tmp
     settings = ("popConsumerKVServiceInit=true", "popConsumerKVServiceEnable=true")
     with servers.java_running(None, tmp_path / "rocksdb", *settings, version="5.5.1") as server:
         group = new_group(server, queues=4)
-        proxy = group.switchable_proxy()
+        proxy = group.proxy(convert=False)
         consumer = group.start(client, proxy.address, start="first")
         group.drain(group.send(100, "pulled"))
         refused = group.command("group", "switch", group.name, "--to", "pop", check=False)
@@ -140,14 +140,14 @@ def test_a_switch_of_consumers_that_sign_their_requests(new_group, java_acl_serv
     group = new_group(java_acl_server, queues=4, admin=acl.ADMIN)
     user = ":".join(acl.ADMIN)
     (tmp_path / "users").write_text(user)
-    proxies = [group.switchable_proxy("--pull-via-pop-credentials", tmp_path / "users") for _ in range(2)]
+    proxies = [group.proxy("--pull-via-pop-credentials", tmp_path / "users", convert=False) for _ in range(2)]
     switch_back_and_forth(group, proxies, client, user=user)
 
 
 @peers("embedded-go", brokers=("embedded", "newest"))
 def test_the_others_are_served_while_a_slow_consumer_drains(new_group, client):
     group = new_group(queues=2)
-    proxy = group.switchable_proxy()
+    proxy = group.proxy(convert=False)
     slow, healthy = (group.start(client, proxy.address, work_ms=ms, start="first") for ms in (5_000, 20))
     group.warm_up(2)
     backlog = group.send(240, "backlog")  # 30 s of work for the slow one.
@@ -171,11 +171,11 @@ def test_the_others_are_served_while_a_slow_consumer_drains(new_group, client):
 
 def test_a_proxy_that_starts_later_follows_the_switch_and_not_its_flags(new_group, client):
     group = new_group()
-    first = group.start(client, group.switchable_proxy(convert=True).address)
+    first = group.start(client, group.proxy().address)
     group.drain(group.send(10, "pop"))
     group.switch("pull")
     first.stop()
-    later = group.switchable_proxy(convert=True)
+    later = group.proxy()
     group.start(client, later.address)
     group.drain(group.send(10, "pull"))
     assert converted([later], group) == 0
@@ -184,7 +184,7 @@ def test_a_proxy_that_starts_later_follows_the_switch_and_not_its_flags(new_grou
 
 def test_a_switch_whose_command_is_killed_is_undone(new_group, client):
     group = new_group()
-    proxy = group.switchable_proxy()
+    proxy = group.proxy(convert=False)
     group.start(client, proxy.address, work_ms=3_000)
     group.send(2, "held")
     group.wait(lambda: len(group.history.of("start")) == 2, "delivery")
@@ -203,7 +203,7 @@ def test_a_switch_whose_command_is_killed_is_undone(new_group, client):
 
 def test_a_switch_that_cannot_drain_or_reach_a_consumer_changes_nothing(new_group, client):
     group = new_group()
-    proxy = group.switchable_proxy(convert=True)
+    proxy = group.proxy()
     group.start(client, proxy.address, work_ms=5_000)
     group.send(1, "slow")
     group.wait(lambda: group.history.of("start"), "delivery")
@@ -216,19 +216,17 @@ def test_a_switch_that_cannot_drain_or_reach_a_consumer_changes_nothing(new_grou
     group.wait(lambda: len(group.history.of("start")) == 2, "delivery")
     group.wait(lambda: converted([proxy], group) == 1, "the old mode on the dashboard")
 
-    group.start(client, group.proxy().address)
+    group.start(client, group.server.namesrv)
     group.wait_for_members(2)
-    unflagged = group.command("group", "switch", group.name, "--to", "pull", check=False)
-    assert unflagged.returncode != 0
-    assert "is not behind a proxy with --pull-via-pop-switchable" in unflagged.stderr
+    direct = group.command("group", "switch", group.name, "--to", "pull", check=False)
+    assert direct.returncode != 0
+    assert "is not behind a proxy" in direct.stderr
 
 
 @peers("embedded-go")
-@pytest.mark.parametrize("how", ["switch", "rollback"])
-def test_messages_left_in_the_pop_retry_topic_return_to_the_group(new_group, client, how):
+def test_messages_left_in_the_pop_retry_topic_return_to_the_group(new_group, client):
     group = new_group(queues=1)
-    flags = ("--pull-via-pop-switchable", group.name) if how == "switch" else ()
-    proxies = RollingProxies(group, *flags)
+    proxies = RollingProxies(group)
     group.start(client, proxies.address)
     group.drain(group.send(3, "before"))
     # Stopped proxies and consumers leave such messages: they are popped, and return after the group has gone.
@@ -241,10 +239,7 @@ def test_messages_left_in_the_pop_retry_topic_return_to_the_group(new_group, cli
     assert len(list(wire.records(popped.body))) == 3
     proxies.current.signal(signal.SIGCONT)
     consumer.signal(signal.SIGCONT)
-    if how == "switch":
-        group.switch("pull")
-    else:
-        proxies.restart(convert=False)
+    group.switch("pull")
     group.drain(group.send(3, "after"))
     group.drain(left, timeout_s=90)
     assert {event.topic for event in group.history.of("done")} == {group.topic}
@@ -253,16 +248,25 @@ def test_messages_left_in_the_pop_retry_topic_return_to_the_group(new_group, cli
 
 @peers("embedded-go")
 @pytest.mark.parametrize("mode", ["push", pytest.param("orderly", marks=pytest.mark.long)])
-def test_rolling_the_flag_out_and_back_loses_nothing(new_group, client, mode):
+def test_rolling_the_flag_out_and_back_changes_no_running_groups_mode(new_group, client, mode):
     group = new_group(queues=4)
     proxies = RollingProxies(group, convert=False)
     for _ in range(2):
         group.start(client, proxies.address, mode=mode, work_ms=100, start="first")
     send_and_wait_for_delivery(group, mode, "before")
     proxies.restart(convert=True)
+    group.wait(lambda: "it has consumers that are pulling" in proxies.current.tail(), "the reason in the log")
+    group.drain(group.send(8, "listed"), timeout_s=120)
+    assert (group.mode(), converted(proxies.all[1:], group)) == ("unset", 0)
+
+    group.wait_for_members(2)
+    group.switch("pop")
     proxies.wait_for_consumers(2)
+    group.history.events.clear()
     send_and_wait_for_delivery(group, mode, "during")
     proxies.restart(convert=False)
+    proxies.wait_for_consumers(2)
     send_and_wait_for_delivery(group, mode, "after")
     group.drain(timeout_s=120)
     group.wait(lambda: group.committed() == len(group.sent), "real offsets on the broker")
+    assert group.history.repeats() == 0, group.history.repeated_starts()

@@ -20,6 +20,8 @@ CASES = [
 def test_a_new_group_gets_its_messages_without_a_timeout(new_group, monkeypatch, tmp_path, client, mode):
     group = new_group(queues=8)
     proxy = group.proxy()
+    if mode == "assign":
+        group.switch("pop", "--force")
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", "-XX:ActiveProcessorCount=1")
     group.start(client, proxy.address, mode=mode)
     group.wait(lambda: proxy.converted_groups()[group.name]["consumers"] == 1, "conversion")

@@ -22,12 +22,12 @@ def wait_for_phase(group, phase):
         assert time.monotonic() < deadline, f"no phase {phase}"
 
 
-def switch_with_a_pause(group, consumer, target, phase):
+def switch_with_a_pause(group, consumer, target, phase, *options):
     """The pause starts with the phase, or before the command. It lasts until the command has ended, or for 3 s."""
     with concurrent.futures.ThreadPoolExecutor() as pool:
         if phase == "before":
             consumer.signal(signal.SIGSTOP)
-        switch = pool.submit(group.switch, target)
+        switch = pool.submit(group.switch, target, *options)
         if phase != "before":
             wait_for_phase(group, phase)
             consumer.signal(signal.SIGSTOP)
@@ -41,7 +41,7 @@ def switch_with_a_pause(group, consumer, target, phase):
 @pytest.mark.parametrize(("client", "mode"), CONSUMERS)
 def test_a_pause_in_each_phase_of_both_directions(new_group, client, mode):
     group = new_group(queues=4)
-    proxy = group.switchable_proxy()
+    proxy = group.proxy(convert=False)
     consumer = group.start(client, proxy.address, mode=mode, start="first")
     group.drain(group.send(8, "first"))
     for phase in ("before", "draining", "releasing"):
@@ -56,12 +56,12 @@ def test_a_pause_in_each_phase_of_both_directions(new_group, client, mode):
 @pytest.mark.parametrize("client", ["java"])
 def test_a_consumer_that_assigns_its_queues_still_gets_its_error(new_group, client):
     group = new_group()
-    proxy = group.switchable_proxy()
+    proxy = group.proxy(convert=False)
     consumer = group.start(client, proxy.address, mode="assign", start="first")
     group.drain(group.send(8))
     group.wait(lambda: group.committed() == 8, "commits")
     group.wait_for_members(1)
-    switch_with_a_pause(group, consumer, "pop", "before")
+    switch_with_a_pause(group, consumer, "pop", "before", "--force")
     group.wait(lambda: "restart this consumer" in proxy.tail(), "the advice")
     group.wait(lambda: "cannot seek" in proxy.tail(), "the end of the evictions")
 
@@ -87,7 +87,7 @@ def test_a_pause_with_three_brokers_on_ports_of_their_own(new_group, client, mod
     """Before the switch, each of the two consumers has a connection on which it reads no queue."""
     group = new_group(three_brokers, queues=1)
     first = ports.free(12)
-    proxy = group.switchable_proxy(f"--broker-ports={first}-{first + 9}")
+    proxy = group.proxy(f"--broker-ports={first}-{first + 9}", convert=False)
     other, paused = (group.start(client, proxy.address, mode=mode, start="first") for _ in range(2))
     group.wait_for_members(2)
     group.warm_up(2)

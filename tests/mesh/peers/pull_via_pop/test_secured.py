@@ -47,7 +47,7 @@ def test_a_converted_group_ignores_the_proxys_clock(group, user, mode, offset_s)
     for sequence in "ab":
         group.drain(group.send(20, sequence))
     # Without the broker's settings, which this user may not read, it would also warn of RocksDB mode.
-    assert [line for line in proxy.process.err if group.name in line and "[warning]" in line] == []
+    assert [line for line in proxy.process.err if f"group {group.name}" in line and "[warning]" in line] == []
 
 
 @pytest.mark.parametrize("offset_s", [-90, 90])

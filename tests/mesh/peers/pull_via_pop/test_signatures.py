@@ -57,6 +57,18 @@ def test_unverified_requests_get_no_messages(group):
     assert group.committed() == 0
 
 
+@peers("embedded-go", clients=["go"])
+def test_a_proxy_without_the_key_passes_the_consumer_through_and_stops_a_switch(group, client):
+    proxy = group.proxy()
+    group.start(client, proxy.address, user=":".join(ADMIN), start="first")
+    group.drain(group.send(5))
+    assert (group.mode(), proxy.converted_consumers(group.name)) == ("unset", 0)
+    assert "--pull-via-pop-credentials FILE" in proxy.tail()
+    refused = group.command("group", "switch", group.name, "--to", "pop", check=False)
+    assert refused.returncode != 0
+    assert f':{proxy.address.split(":")[1]}" lacks the key of consumer' in refused.stderr
+
+
 def create_user(group, stem, *actions):
     """The actions apply to the topic, the group, and the group that the POP retry topic's name implies."""
     name, password = f"{stem}-{group.name}", f"secret-of-{stem}"
@@ -97,6 +109,7 @@ def test_a_user_who_may_only_subscribe_gets_the_pop_retries_after_a_conversion(g
     group.wait(lambda: len(group.history.of("start")) == 5, "delivery")
     stuck.kill()
     group.wait(lambda: group.redeliveries() == 5, "the POP retries")
+    group.switch("pull")
     user = create_user(group, "subscriber", "Sub")
     group.start(client, proxy_with_users(group, user, convert=False).address, user=":".join(user))
     group.drain(timeout_s=100)

@@ -21,31 +21,38 @@ def diagnosis(group):
 @peers(clients=["java"])
 def test_a_group_continues_from_its_offsets_when_switched_on_and_off(new_group, client):
     group = new_group()
+    proxy = group.proxy(convert=False)
     for sequence, convert in (("before", False), ("during", True), ("after", False), ("again", True)):
+        if sequence != "before":
+            group.switch("pop" if convert else "pull")
         group.send(40, sequence)
-        consumer = group.start(client, group.proxy(convert=convert).address)
+        consumer = group.start(client, proxy.address)
         group.drain()
         group.wait(lambda: group.committed() == len(group.sent), "commit")
+        assert proxy.converted_consumers(group.name) == convert
         consumer.stop()
     assert group.history.repeats() == 0
 
 
 @peers(clients=["java"])
-def test_switching_under_a_running_consumer_skips_nothing(new_group, client):
+def test_replacing_a_killed_proxy_keeps_the_mode_whatever_the_flags_say(new_group, client):
     group = new_group()
     plain = group.proxy(convert=False)
     group.start(client, plain.address)
     group.drain(group.send(20, "before"))
     plain.kill()
-    converting = group.proxy(address=plain.address)
+    listing = group.proxy(address=plain.address)
+    group.drain(group.send(20, "listed"))
+    group.wait(lambda: "it has consumers that are pulling" in listing.tail(), "the reason in the log")
+    group.wait_for_members(1)
+    group.switch("pop")
     group.wait(lambda: diagnosis(group).startswith("ok: 1 of 1"), "conversion")
     group.drain(group.send(20, "during"))
-    converting.kill()
+    listing.kill()
     plain.start()
-    group.send(20, "after")
-    group.wait(lambda: "sent a virtual offset" in plain.tail(), "rejection")
-    group.drain(timeout_s=120)
-    group.wait(lambda: group.committed() == 60, "real offsets on the broker")
+    group.drain(group.send(20, "after"), timeout_s=120)
+    assert plain.converted_consumers(group.name) == 1
+    group.wait(lambda: group.committed() == 80, "real offsets on the broker")
 
 
 def test_no_proxy_forwards_a_virtual_offset(new_group):
@@ -87,6 +94,7 @@ def test_a_consumer_that_read_its_offset_before_its_first_heartbeat_is_converted
 def test_a_consumer_that_was_moved_before_its_first_pull_is_known_by_its_report(new_group, model, is_converted):
     group = new_group(queues=1)
     group.send(1)
+    group.switch("pop")
     pull = {"consumerGroup": group.name, "topic": group.topic, "queueId": "0", "queueOffset": "0", "maxMsgNums": "1"}
     pull |= {"sysFlag": "4", "subscription": "*", "subVersion": "0", "commitOffset": "0", "suspendTimeoutMillis": "0"}
     report = json.dumps({"properties": {"PROP_CONSUME_TYPE": "CONSUME_PASSIVELY", "messageModel": model}}).encode()

@@ -49,7 +49,7 @@ def test_a_converted_group_gets_what_its_twin_gets(request, new_group, kind, see
     server = request.getfixturevalue(f"{kind}_server")
     group = new_group(server, queues=QUEUES)
     twin = new_group(server, queues=QUEUES, topic=group.topic)
-    proxies = RollingProxies(group, "--pull-via-pop-invisible=10s", "--pull-via-pop-switchable", group.name)
+    proxies = RollingProxies(group, "--pull-via-pop-invisible=10s")
     options = {"mode": mode, "work_ms": work_ms, "start": "first"}
     consumers = [group.start(client, proxies.address, **options) for _ in range(2)]
     twin.start(client, server.namesrv, **options)

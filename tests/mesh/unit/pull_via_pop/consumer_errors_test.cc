@@ -52,28 +52,5 @@ TEST_F(ConsumerTest, KnowsNothingOfAQueueThatItDoesNotRead) {
   EXPECT_FALSE(consumer_.on_reset({"b", 1, "t"}, 0, now_));
 }
 
-TEST_F(ConsumerTest, WarnsOfWhatAPullConsumerLoses) {
-  pull_flags_ = wire::pull_flag::kLitePull;
-  consumer_.profile().subscriptions.clear();
-  send_pull(kStart);
-  EXPECT_THAT(consumer_.advance(now_).warnings, testing::ElementsAre(testing::HasSubstr("lose the order"),
-                                                                     testing::HasSubstr("assign() the same queue")));
-}
-
-TEST(ConsumerWarnings, NameACustomAllocationStrategy) {
-  const std::pair<const char*, std::size_t> cases[] = {
-      {"", 0},
-      {"org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely@1f", 0},
-      {"com.example.CanaryAllocation@1f", 1},
-  };
-  for (const auto& [strategy, warnings] : cases) {
-    Consumer consumer(std::make_shared<Group>("g"), "id", {});
-    wire::ConsumerRunningInfo report;
-    report.properties["allocateMessageQueueStrategy"] = strategy;
-    consumer.on_report(report, 0);
-    EXPECT_EQ(consumer.advance(0).warnings.size(), warnings) << strategy;
-  }
-}
-
 }  // namespace
 }  // namespace gantry::pull_via_pop

@@ -18,7 +18,7 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
         access_(access),
         caller_(std::move(caller)),
         renames_groups_(!config.consumer_groups.empty()),
-        frees_requests_(config.acl.identities || renames_groups_ || config.pull_via_pop.has_groups()) {
+        frees_requests_(config.acl.identities || renames_groups_) {
     if (config.acl.identities) mapped_user_ = config.acl.identities->user_of(remoting::workload_of(*context_.client()));
   }
 
@@ -113,8 +113,12 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
 // `has_key`: the signature of a client's request was verified, and can stay.
 void sign_for_brokers(AccessControl& access, const authorization::Account& account, bool has_key,
                       ActiveRequest& request) {
-  // Pull via POP reads the broker's settings for itself. The client does not see them.
-  if (request.is_internal && request.command.code == wire::request_code::kGetBrokerConfig) {
+  // Pull via POP reads the broker's settings and checks a group for itself. The client does not see the responses.
+  const std::int32_t code = request.command.code;
+  const bool is_check = code == wire::request_code::kGetBrokerConfig ||
+                        code == wire::request_code::kGetAllConsumerOffset ||
+                        code == wire::request_code::kGetConsumerRunningInfo;
+  if (request.is_internal && is_check) {
     if (const auto& own = access.users().brokers().super_user()) return wire::sign(request.command, *own);
   }
   const wire::Credentials& signer = access.signer_of(account, request.command);

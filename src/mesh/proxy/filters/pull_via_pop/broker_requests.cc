@@ -2,6 +2,8 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include <boost/asio/ip/host_name.hpp>
+
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/pull_via_pop/pull_via_pop.h"
 #include "proxy/protocol/responses.h"
@@ -60,18 +62,19 @@ FilterStatus PullViaPopFilter::on_running_info(remoting::Request& request, std::
       request.reply.send(rc::kSystemError, fmt::format("this connection serves only broker {}", port_broker_));
       return FilterStatus::stop;
     }
-    const Member* listed = find_listed(fields.get("consumerGroup"));
-    if (listed != nullptr && listed->mode) {
-      listed->mode->set_hold(fields.get(pull_via_pop::kSwitchHoldField) == "true");
-      info.properties[queueing::kSwitchField] = listed->mode->status();
-      info.properties[pull_via_pop::kSwitchUncommittedProperty] = std::to_string(listed->mode->uncommitted());
-      const bool is_push = listed->heartbeat && listed->heartbeat->consume_type == wire::kConsumePassively;
-      if (listed->mode->locks_queues() || (is_push && config_.orderly_groups.contains(listed->group)))
-        info.properties[pull_via_pop::kSwitchOrderlyProperty] = "true";
+    if (Member* member = find_any(fields.get("consumerGroup"))) describe_for_switch(*member, fields, info);
+    respond_with_body(request.reply, wire::encode_body(info));
+    return FilterStatus::stop;
+  }
+  if (const Member* asked =
+          fields.find(pull_via_pop::kJoiningField) ? find_any(fields.get("consumerGroup")) : nullptr) {
+    // The asking proxy reads the record before it writes one.
+    const bool is_joining = asked->mode->is_pop() && (asked->mode->has_record() || !asked->was_pulling);
+    if (asked->was_converted) {
+      info.properties[queueing::kHeldField] = "";
+    } else if (is_joining) {
+      info.properties[pull_via_pop::kJoiningField] = "true";
     }
-    if (listed != nullptr && listed->heartbeat && !port_broker_.empty())
-      info.properties[pull_via_pop::kSwitchBrokersProperty] =
-          subscribed_brokers(environment_.clusters, *listed->heartbeat);
     respond_with_body(request.reply, wire::encode_body(info));
     return FilterStatus::stop;
   }
@@ -79,11 +82,43 @@ FilterStatus PullViaPopFilter::on_running_info(remoting::Request& request, std::
   if (member == nullptr) return FilterStatus::next;
   info.properties[queueing::kHeldField] = member->driver ? queueing::encode_held(member->driver->held()) : "";
   if (!port_broker_.empty()) info.properties[queueing::kHeldBrokerField] = port_broker_;
-  const bool is_orderly = member->locks_queues || config_.orderly_groups.contains(member->group) ||
+  const bool is_orderly = member->locks_queues || member->mode->terms().order == queueing::DeclaredOrder::ordered ||
                           (member->driver && member->driver->profile().is_orderly);
   if (is_orderly) info.properties["PROP_CONSUMEORDERLY"] = "true";
   respond_with_body(request.reply, wire::encode_body(info));
   return FilterStatus::stop;
+}
+
+void PullViaPopFilter::describe_for_switch(Member& member, const wire::Fields& fields,
+                                           wire::ConsumerRunningInfo& info) {
+  using queueing::DeclaredOrder;
+  MemberSwitch& mode = *member.mode;
+  // A pull consumer can report without blocking only while it has no queues (rocketmq/report_safety.h).
+  const bool is_checked = fields.find(pull_via_pop::kSwitchCheckField) && !member.is_admitted;
+  if (is_checked && !member.is_examined && (!member.facts.is_pull || mode.has_released()) &&
+      !std::exchange(member.is_being_checked, true))
+    request_facts(member, [&member] { member.is_being_checked = false; });
+  if (is_checked) member.facts.encode(info.properties);
+
+  mode.set_hold(fields.get(pull_via_pop::kSwitchHoldField) == "true");
+  const bool is_settled = mode.check_settled() && !member.is_being_checked;
+  const bool is_pop = mode.is_pop() && (mode.has_record() || member.is_admitted);
+  info.properties[queueing::kSwitchField] =
+      fmt::format("{} {} {}", mode.record().encode(), is_pop ? "pop" : "pull", is_settled ? "settled" : "busy");
+  info.properties[pull_via_pop::kSwitchUncommittedProperty] = std::to_string(mode.uncommitted());
+  const bool is_push = member.heartbeat && member.heartbeat->consume_type == wire::kConsumePassively;
+  if (mode.locks_queues() || (is_push && mode.terms().order == DeclaredOrder::ordered))
+    info.properties[pull_via_pop::kSwitchOrderlyProperty] = "true";
+  if (const DeclaredOrder order = config_.order_of(member.group); order != DeclaredOrder::unset)
+    info.properties[pull_via_pop::kSwitchDeclaredProperty] = order == DeclaredOrder::ordered ? "ordered" : "unordered";
+  if (mode.key_problem()) {
+    boost::system::error_code ignored;
+    info.properties[pull_via_pop::kSwitchKeylessProperty] =
+        fmt::format("{}:{}", boost::asio::ip::host_name(ignored), environment_.config.listen.port);
+  }
+  if (member.heartbeat && !port_broker_.empty())
+    info.properties[pull_via_pop::kSwitchBrokersProperty] =
+        subscribed_brokers(environment_.clusters, *member.heartbeat);
 }
 
 }  // namespace gantry::proxy

@@ -1,6 +1,9 @@
-// Takes one consumer through a switch between pull and POP (queueing/mode_record.h). It sees the group's requests before
-// the conversion does. Each connection has its own, which reads the record by itself. With a port per broker, a consumer
-// therefore has several, and each broker's status request reaches the one for its port.
+// Follows the record of one consumer's group, and takes the consumer through a switch between pull and POP
+// (queueing/mode_record.h). It sees the group's requests before the conversion does. Each connection has its own, which
+// reads the record by itself. With a port per broker, a consumer therefore has several, and each broker's status request
+// reaches the one for its port.
+//
+// It reads when the consumer joins and when a switch asks. Only for a converted group does it also read now and then.
 #pragma once
 
 #include <cstdint>
@@ -16,35 +19,48 @@
 #include "net/log_limit.h"
 #include "proxy/filters/registry.h"
 #include "pull_via_pop/mode_follower.h"
+#include "wire/bodies/heartbeat.h"
 #include "wire/bodies/message_queue.h"
 
 namespace gantry::proxy {
 
 class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
  public:
-  // The hooks of a switchable group. They are not called after close().
+  // The hooks of the conversion. They are not called after close().
   struct Conversion {
-    bool is_default = false;                     // The group is converted until its first switch.
-    std::function<void()> on_change;             // Of is_pop() or phase().
+    bool is_listed = false;                      // Without a record, it counts as converted until keep_pulling().
+    std::function<void()> on_change;             // Of is_pop(), phase() or terms(), and after the first reading.
     std::function<bool()> holds_messages;        // Of POP.
     std::function<void(ActiveRequest&)> replay;  // A request that has waited for a reading.
   };
 
-  // Without `conversion`, the consumer pulls, and no record is read.
-  MemberSwitch(const FilterEnvironment& environment, FilterContext context, std::string group,
-               std::optional<Conversion> conversion);
+  MemberSwitch(const FilterEnvironment& environment, FilterContext context, std::string group, Conversion conversion);
 
   bool is_pop() const { return follower_.is_pop(); }
   queueing::SwitchPhase phase() const { return follower_.phase(); }
+  bool is_read() const { return is_read_; }  // A broker has said whether it has a record.
+  bool has_record() const { return follower_.record().mode != queueing::GroupMode::unset; }
+  // Where the stored terms state no order, that of this proxy's flags applies.
+  queueing::GroupTerms terms() const;
+  const std::set<std::string>& topics() const { return topics_; }  // Without retry topics.
+  const pull_via_pop::Signer& signer() const { return signer_; }
+  // Why the proxy cannot sign for this consumer. It then reads no record.
+  const std::optional<std::string>& key_problem() const { return key_problem_; }
+
+  void on_heartbeat(const wire::Command& request, const wire::ConsumerData& data);
+  void keep_pulling();
+  // Calls `done` after a reading that starts now or later, unless the connection closes first.
+  void read_and_then(std::function<void()> done);
+  void notify_client();  // Makes it rebalance.
+  bool has_released() const;
 
   // The group of a request for the member list, queue locks, messages or offsets. Empty for other requests.
   static std::string group_of(const wire::Command& request);
   // For the requests that have this group.
   FilterStatus on_request(ActiveRequest& request);
-  // The consumer is not converted, so it must drop its queues and query their offsets again.
-  void on_virtual_pull(const ActiveRequest& request);
-  // The value of queueing::kSwitchField. It also starts a reading.
-  std::string status();
+  const queueing::ModeRecord& record() const { return follower_.record(); }
+  // Whether the consumer has done what the record's phase asks for. It also starts a reading.
+  bool check_settled();
   void set_hold(bool is_held);  // See pull_via_pop::kSwitchHoldField.
   bool locks_queues() const { return !lock_owner_.empty(); }
   std::int64_t uncommitted() const;  // Of the messages that the consumer has pulled without conversion.
@@ -56,11 +72,14 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
     std::int64_t offset = 0;
   };
 
+  static constexpr std::size_t kTopicsMax = 64;  // The brokers of further topics are not asked for the record.
+
+  void note_key(const wire::Command& request);
+  void note_topic(std::string_view topic);
   bool needs_reading(const ActiveRequest& request) const;
   FilterStatus on_pull(ActiveRequest& request);
   bool has_kept_real_offset(const ActiveRequest& pull, std::int64_t offset);
   void evict();
-  void notify_client();
   void on_offset_query(const ActiveRequest& request);
   FilterStatus on_commit(ActiveRequest& request);
   void note_broker(const ActiveRequest& pull);
@@ -72,9 +91,17 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
 
   void read();
   static boost::asio::awaitable<void> query_brokers(std::shared_ptr<MemberSwitch> self);
-  void end_reading();
+  void query_mode(const std::string& broker);
+  void query_terms(const std::string& broker, std::int64_t record);
+  void on_record(const std::string& broker, std::int64_t record);
+  void on_query_failed(const std::string& broker, const wire::Command& response);
+  void end_query();
+  void release_waiting();
+  void store_declared_order();
   void spread_record();
   void update();
+  void show_changes();
+  void set_alarm();
   void call(wire::Command request, std::optional<std::string> broker, FilterContext::OnResponse on_response,
             FilterContext::Via via = FilterContext::Via::client);
 
@@ -83,25 +110,35 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   const std::string group_;
   std::optional<Conversion> conversion_;
   pull_via_pop::Signer signer_;
+  std::optional<std::string> key_problem_;
+  queueing::GroupTerms stored_terms_, shown_terms_;
   pull_via_pop::ModeFollower follower_;
   pull_via_pop::Deliveries deliveries_;
   pull_via_pop::KeptQueues kept_;
-  std::set<std::string> pulled_brokers_;
+  std::set<std::string> topics_;
+  std::set<std::string> asked_brokers_;                 // In any reading.
   std::map<std::string, std::int64_t> stored_records_;  // By broker, from the reading in flight.
 
   bool shown_pop_;  // What the client and the conversion were last told.
   queueing::SwitchPhase shown_phase_ = queueing::SwitchPhase::serving;
   std::vector<ActiveRequest> waiting_;  // For the reading in flight.
   std::vector<ActiveRequest> waiting_for_next_;
+  std::vector<std::function<void()>> after_reading_, after_next_reading_;
+  std::shared_ptr<void> busy_;                    // While requests wait.
   std::map<std::uint64_t, OpenPull> open_pulls_;  // At the brokers.
   std::uint64_t pulls_ = 0;
   std::string lock_owner_;
   std::set<wire::MessageQueue> locks_;
-  std::size_t writes_ = 0;   // Commits and unlocks in flight.
-  std::size_t queries_ = 0;  // Of the reading in flight.
-  std::int64_t next_reading_ms_ = 0;
+  std::size_t writes_ = 0;            // Commits and unlocks in flight.
+  std::size_t queries_ = 0;           // Of the reading in flight.
+  std::int64_t next_reading_ms_ = 0;  // While the group is served, the next request starts it.
+  std::int64_t waits_until_ms_ = 0;   // For the reading in flight.
+  std::int64_t read_ms_ = 0;          // The end of the last reading.
   std::int64_t notified_ms_ = 0;
-  bool has_reading_ = false;
+  std::optional<std::int64_t> heartbeat_ms_;
+  bool is_read_ = false, was_shown_ = false, was_served_ = false;
+  bool is_denied_ = false;  // The last query that has failed.
+  bool is_stale_ = false;   // The reading in flight may have begun too early.
   bool is_replaying_ = false;
   bool is_closed_ = false;
   net::LogLimit log_limit_{std::chrono::seconds(30)};

@@ -1,4 +1,5 @@
 // Follows a converted consumer's membership: its identity, heartbeats, member list, queue locks and departure.
+#include "proxy/filters/pull_via_pop/group_brokers.h"
 #include "proxy/filters/pull_via_pop/pull_via_pop.h"
 #include "proxy/filters/withheld_errors.h"
 #include "proxy/protocol/responses.h"
@@ -19,16 +20,15 @@ PullViaPopFilter::Member* PullViaPopFilter::member_to_identify(const wire::Comma
     const auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.body);
     return lock ? find_member(lock->consumer_group) : nullptr;
   }
-  const bool is_pull = request.code == code::kPullMessage || request.code == code::kLitePullMessage;
-  const bool needs_identity = request.code == code::kGetConsumerListByGroup || is_pull;
+  const bool needs_identity = request.code == code::kGetConsumerListByGroup || is_pull(request);
   return needs_identity ? find_member(request.fields.get("consumerGroup")) : nullptr;
 }
 
 bool PullViaPopFilter::waits_for_identity(ActiveRequest& request) {
-  Member* member = context_.is_gateway() ? nullptr : member_to_identify(request.command);
+  Member* member = member_to_identify(request.command);
   if (member == nullptr || member->was_identified) return false;
   if (!member->starts->empty() && is_java_lite_pull(request.command)) return false;  // A report could block it.
-  auto signer = config_.users.authenticate(request.command);
+  auto signer = signer_for(environment_.config, request.command);
   if (!signer || member->unidentified.size() >= pull_via_pop::Consumer::kQueuesMax) return false;
   const auto busy = request.session->keep_busy();
   member->unidentified.push_back(context_.take(request));
@@ -43,6 +43,7 @@ bool PullViaPopFilter::waits_for_identity(ActiveRequest& request) {
 void PullViaPopFilter::on_identified(Member& member, ReconnectedClient client) {
   member.was_identified = true;
   member.can_adopt = client.can_adopt;
+  if (client.is_converted) member.was_converted = true;
   member.has_reconnected = (client.is_converted || client.can_adopt) && !member.has_left;
   if (client_id_.empty()) client_id_ = std::move(client.client_id);
   if (member.driver) member.driver->use_client_id(client_id_);
@@ -56,8 +57,13 @@ void PullViaPopFilter::on_heartbeat(const ActiveRequest& request) {
   has_heartbeat_ = true;
   client_id_ = std::move(heartbeat->client_id);
   for (wire::ConsumerData& data : heartbeat->consumer_data_set) {
-    Member* member = find_listed(data.group_name);
+    Member* member = find_or_add(data.group_name);
     if (member == nullptr) continue;
+    member->mode->on_heartbeat(request.command, data);
+    if (!heartbeat->without_sub) {
+      member->facts.is_pull = data.consume_type == wire::kConsumeActively;
+      member->has_no_subscription = member->facts.is_pull && data.subscription_data_set.empty();
+    }
     if (member->has_left) member->close_driver();
     if (member->driver) member->driver->on_heartbeat(client_id_, data);
     if (!member->heartbeat || !heartbeat->without_sub) member->heartbeat = std::move(data);
@@ -83,6 +89,11 @@ void PullViaPopFilter::leave(Member& member) {
   member.heartbeat.reset();
   member.locks_queues = member.has_reconnected = false;
   member.has_left = true;
+  // The application may start another kind of consumer in its place.
+  member.is_examined = member.is_admitted = member.was_converted = member.was_pulling = false;
+  member.facts = {};
+  member.shared_facts.reset();
+  member.objection.reset();
 }
 
 FilterStatus PullViaPopFilter::on_member_list(ActiveRequest& request) {

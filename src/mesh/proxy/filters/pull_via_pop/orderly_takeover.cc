@@ -4,6 +4,7 @@
 // delivered again since.
 #include <map>
 
+#include "proxy/filters/pull_via_pop/group_brokers.h"
 #include "proxy/filters/registry.h"
 #include "pull_via_pop/consumer.h"
 #include "wire/codes.h"
@@ -13,17 +14,16 @@ namespace {
 
 class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_from_this<OrderlyTakeoverFilter> {
  public:
-  OrderlyTakeoverFilter(FilterContext context, const pull_via_pop::Config& config)
-      : context_(std::move(context)), config_(config) {}
+  OrderlyTakeoverFilter(FilterContext context, const Config& config) : context_(std::move(context)), config_(config) {}
 
   FilterStatus on_request(ActiveRequest& request) override {
     const wire::Fields& fields = request.command.fields;
     if (request.command.code == wire::request_code::kUnregisterClient) release(fields.get("consumerGroup"));
     if (request.command.code != wire::request_code::kPopMessage || fields.get("order") != "true")
       return FilterStatus::next;
-    const auto group = config_.groups.find(fields.get("consumerGroup"));
-    if (group == config_.groups.end()) return FilterStatus::next;
-    auto signer = config_.users.authenticate(request.command);
+    const auto group = config_.pull_via_pop.groups.find(fields.get("consumerGroup"));
+    if (group == config_.pull_via_pop.groups.end()) return FilterStatus::next;
+    auto signer = signer_for(config_, request.command);
     if (!signer) return FilterStatus::next;  // The POP works, but the proxy cannot sign a release.
     wire::MessageQueue source{std::string(request.broker_name()), 0, std::string(request.topic())};
     on_response(request, [self = shared_from_this(), group = *group, source = std::move(source),
@@ -64,7 +64,7 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
   }
 
   const FilterContext context_;
-  const pull_via_pop::Config& config_;
+  const Config& config_;
   // The last batch of each group and queue. One that is evicted at the limit waits for its invisible time.
   std::map<std::pair<std::string, wire::MessageQueue>, Batch> batches_;
 };
@@ -74,7 +74,7 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
 FilterFactory orderly_takeover_filter(const Config& config) {
   return [&config](FilterContext context) -> std::shared_ptr<Filter> {
     if (context.is_gateway()) return nullptr;  // messaging_server/leases.h decides when a gRPC consumer is gone.
-    return std::make_shared<OrderlyTakeoverFilter>(std::move(context), config.pull_via_pop);
+    return std::make_shared<OrderlyTakeoverFilter>(std::move(context), config);
   };
 }
 

@@ -1,7 +1,7 @@
-// Applies --pull-via-pop. Each consumer of a listed group sees itself as the only member, so it pulls every queue.
+// Serves the groups whose record says POP. Each of their consumers sees itself as the only member, so it pulls every queue.
 // Its pulls and commits go to a ConsumerDriver. Heartbeats and send-backs pass this filter unchanged, and so do the
-// requests of broadcasting consumers and of tools that are not members. In a switchable group, a MemberSwitch decides
-// whether the consumer is converted at present.
+// requests of broadcasting consumers and of tools that are not members. For every group, a MemberSwitch knows whether it
+// is converted at present.
 #pragma once
 
 #include <map>
@@ -31,7 +31,8 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     std::string group;
     std::optional<wire::ConsumerData> heartbeat;
     std::shared_ptr<ConsumerDriver> driver;
-    std::shared_ptr<MemberSwitch> mode;  // Only in a switchable group.
+    std::shared_ptr<MemberSwitch> mode;
+    std::shared_ptr<pull_via_pop::Group> shared;  // See shared().
     std::shared_ptr<pull_via_pop::QueueStarts> starts = std::make_shared<pull_via_pop::QueueStarts>();
     std::vector<ActiveRequest> unidentified;  // They wait for identify_client().
     bool was_identified = false;
@@ -42,21 +43,47 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     bool has_left = false;       // If it still has a driver, that only takes commits.
     bool was_refused = false;    // Before it had a driver.
 
-    bool is_converted() const { return heartbeat || driver || has_reconnected; }
+    // See admission.cc.
+    std::vector<ActiveRequest> unadmitted;
+    pull_via_pop::ConsumerFacts facts;
+    std::shared_ptr<const pull_via_pop::ConsumerFacts> shared_facts;  // With its other connections.
+    std::shared_ptr<const pull_via_pop::Objection> objection;         // Why it is not converted.
+    bool has_no_subscription = false;                 // As with assign(), or an application's own pull().
+    bool was_converted = false, was_pulling = false;  // Before this connection.
+    bool can_report = false, is_examined = false, is_being_admitted = false, is_admitted = false;
+    bool was_turned_away = false;
+    bool is_being_checked = false;  // For a switch.
+
+    bool has_joined() const { return heartbeat || driver || has_reconnected; }
+    bool is_converted() const { return is_admitted && has_joined(); }
     void close_driver() {
       if (const auto closing = std::exchange(driver, nullptr)) closing->close();
     }
   };
 
   // pull_via_pop.cc
-  Member* find_listed(std::string_view group);
+  Member* find_or_add(std::string_view group);
+  Member* find_any(std::string_view group);
   Member* find_member(std::string_view group);
   std::shared_ptr<MemberSwitch> new_switch(Member& member);
   void replay(ActiveRequest& request);
-  bool is_taken_by_switch(ActiveRequest& request);
+  FilterStatus on_group_request(ActiveRequest& request);
   void follow_switch(Member& member) const;
   std::string client_group_of(const Member& member) const;
-  const std::shared_ptr<pull_via_pop::Group>& shared(const Member& member) const;
+  const std::shared_ptr<pull_via_pop::Group>& shared(Member& member) const;
+
+  // admission.cc
+  bool waits_for_admission(Member& member, ActiveRequest& request);
+  bool is_refused(Member& member, ActiveRequest& request);
+  void admit(Member& member);
+  void start_admission(Member& member);
+  void examine(Member& member, std::function<void()> done);
+  void request_facts(Member& member, std::function<void()> done);
+  static boost::asio::awaitable<void> convert_group(std::shared_ptr<PullViaPopFilter> self, Member* member,
+                                                    std::shared_ptr<void> busy);
+  void end_admission(Member& member);
+  void turn_away(Member& member, const std::string& reason, bool has_failed);
+  bool show_objection(Member& member, const pull_via_pop::Objection& objection);
 
   // membership.cc
   Member* member_to_identify(const wire::Command& request);
@@ -70,6 +97,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   void on_unlock(const wire::Command& request);
 
   // queue_requests.cc
+  static bool is_pull(const wire::Command& request);
   static bool is_java_lite_pull(const wire::Command& request);
   FilterStatus on_max_offset(ActiveRequest& request);
   static std::int64_t offset_of(const wire::Command& request);
@@ -87,8 +115,10 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
 
   // broker_requests.cc
   FilterStatus on_running_info(remoting::Request& request, std::string_view broker);
+  void describe_for_switch(Member& member, const wire::Fields& fields, wire::ConsumerRunningInfo& info);
 
   static constexpr std::size_t kNameBytesMax = 512;
+  static constexpr std::size_t kGroupsMax = 1'024;  // Further ones of a connection pull, unless they are listed.
 
   const FilterContext context_;
   const FilterEnvironment environment_;

@@ -4,6 +4,7 @@
 #include "base/parse_number.h"
 #include "proxy/discovery/topic_brokers.h"
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
+#include "proxy/filters/pull_via_pop/group_brokers.h"
 #include "proxy/filters/pull_via_pop/pull_via_pop.h"
 #include "proxy/protocol/client_version.h"
 #include "proxy/protocol/responses.h"
@@ -16,6 +17,10 @@ namespace gantry::proxy {
 
 namespace code = wire::request_code;
 namespace rc = wire::response_code;
+
+bool PullViaPopFilter::is_pull(const wire::Command& request) {
+  return request.code == code::kPullMessage || request.code == code::kLitePullMessage;
+}
 
 bool PullViaPopFilter::is_java_lite_pull(const wire::Command& request) {
   const std::int32_t flags = parse_number<std::int32_t>(request.fields.get("sysFlag")).value_or(0);
@@ -82,8 +87,7 @@ FilterStatus PullViaPopFilter::on_queue_request(ActiveRequest& request) {
 }
 
 FilterStatus PullViaPopFilter::on_plain_request(Member& member, ActiveRequest& request) {
-  if (request.command.code != code::kPullMessage && request.command.code != code::kLitePullMessage)
-    return FilterStatus::next;
+  if (!is_pull(request.command)) return FilterStatus::next;
   member.starts->on_real_pull(queue_key(request), offset_of(request.command), alarm_clock_ms());
   if (shared(member)->admit_plain_pull(request.topic(), request.broker_name(), alarm_clock_ms()))
     return FilterStatus::next;
@@ -117,7 +121,7 @@ void PullViaPopFilter::serve(Member& member, ActiveRequest& request) {
   const bool is_last_commit = member.driver && request.command.code == code::kUpdateConsumerOffset;
   if (member.has_left && !is_last_commit)
     return request.reply.send(rc::kConsumerNotOnline, "the consumer has left its group");
-  auto signer = config_.users.authenticate(request.command);
+  auto signer = signer_for(environment_.config, request.command);
   if (!signer)
     return refuse(member, request, rc::kNoPermission,
                   fmt::format("group {}: {}", member.group, signer.error().message));
@@ -182,13 +186,12 @@ ConsumerDriver& PullViaPopFilter::driver_of(Member& member, pull_via_pop::Signer
     ConsumerDriver::Identity identity{shared(member), client_group_of(member), std::move(signer)};
     pull_via_pop::Settings settings = config_.settings;
     settings.response_bytes_max = environment_.config.buffer_bytes_max() / 4;  // Conversion copies a response.
-    settings.is_orderly = config_.orderly_groups.contains(member.group);
+    settings.is_orderly = member.mode->terms().order == queueing::DeclaredOrder::ordered;
     member.driver = std::make_shared<ConsumerDriver>(environment_.io, environment_.clusters, context_,
                                                      std::move(identity), settings, member.starts);
     member.driver->use_client_id(client_id_);
     if (member.heartbeat) member.driver->on_heartbeat(client_id_, *member.heartbeat);
-    if (is_stopping_ || (member.mode && member.mode->phase() != queueing::SwitchPhase::serving))
-      member.driver->stop_delivering();
+    if (is_stopping_ || member.mode->phase() != queueing::SwitchPhase::serving) member.driver->stop_delivering();
   }
   if (member.locks_queues) member.driver->profile().is_orderly = true;
   return *member.driver;

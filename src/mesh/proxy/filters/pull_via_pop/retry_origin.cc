@@ -1,6 +1,7 @@
 // Makes a converted group's retries and dead letters name their real topic, so that they can be read without a proxy
 // (pull_via_pop/returned_retries.h). If any step fails, the consumer's own send-back goes to the broker.
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
+#include "proxy/filters/pull_via_pop/group_brokers.h"
 #include "proxy/filters/registry.h"
 #include "proxy/filters/stored_message.h"
 #include "proxy/upstream/upstream_session.h"
@@ -53,14 +54,14 @@ class SendBackCorrection : public std::enable_shared_from_this<SendBackCorrectio
 class RetryOriginFilter final : public Filter {
  public:
   RetryOriginFilter(FilterContext context, const FilterEnvironment& environment)
-      : context_(std::move(context)), clusters_(environment.clusters), config_(environment.config.pull_via_pop) {}
+      : context_(std::move(context)), environment_(environment) {}
 
   FilterStatus on_request(ActiveRequest& request) override {
     if (request.command.code != wire::request_code::kConsumerSendMsgBack) return FilterStatus::next;
     auto header = wire::decode_header<wire::ConsumerSendMsgBackRequestHeader>(request.command.fields);
-    if (!header || !config_.lists(header->group)) return FilterStatus::next;
-    auto signer = config_.users.authenticate(request.command);
-    request.broker = known_broker(clusters_, request);
+    if (!header || environment_.converted_groups->find(header->group) == nullptr) return FilterStatus::next;
+    auto signer = signer_for(environment_.config, request.command);
+    request.broker = known_broker(environment_.clusters, request);
     if (!signer || !request.broker) return FilterStatus::next;
     std::make_shared<SendBackCorrection>(context_, context_.take(request), std::move(*header), std::move(*signer))
         ->start();
@@ -69,8 +70,7 @@ class RetryOriginFilter final : public Filter {
 
  private:
   const FilterContext context_;
-  const Clusters& clusters_;
-  const pull_via_pop::Config& config_;
+  const FilterEnvironment environment_;
 };
 
 }  // namespace

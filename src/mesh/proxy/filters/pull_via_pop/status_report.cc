@@ -22,11 +22,6 @@ StatusReport decode_status_report(const Result<wire::Command>& response) {
   return wire::decode_body<wire::ConsumerRunningInfo>(response->body);
 }
 
-bool has_virtual_offsets(const wire::ConsumerRunningInfo& report) {
-  return std::ranges::any_of(report.mq_table,
-                             [](const auto& entry) { return pull_via_pop::is_virtual(entry.second.commit_offset); });
-}
-
 bool is_clustering_push(const wire::ConsumerRunningInfo& report) {
   const auto has = [&](const std::string& name, std::string_view value) {
     const auto found = report.properties.find(name);
@@ -72,6 +67,11 @@ void search_members(const FilterContext& context, const RenamedGroup& group, con
 }
 
 }  // namespace
+
+bool has_virtual_offsets(const wire::ConsumerRunningInfo& report) {
+  return std::ranges::any_of(report.mq_table,
+                             [](const auto& entry) { return pull_via_pop::is_virtual(entry.second.commit_offset); });
+}
 
 void request_status_report(remoting::Peer& client, const std::string& group, const std::string& client_id,
                            std::chrono::milliseconds timeout, std::function<void(const StatusReport&)> on_report) {

@@ -16,6 +16,8 @@ inline constexpr const char* kAnyClientId = "unknown";
 
 using StatusReport = Result<wire::ConsumerRunningInfo>;
 
+bool has_virtual_offsets(const wire::ConsumerRunningInfo& report);
+
 // The error is Errc::unimplemented if the client rejects the request.
 void request_status_report(remoting::Peer& client, const std::string& group, const std::string& client_id,
                            std::chrono::milliseconds timeout, std::function<void(const StatusReport&)> on_report);

@@ -1,16 +1,11 @@
 // Keeps virtual offsets from reaching a broker, which would store them and skip the group's whole backlog. It runs in
-// every proxy, because a converted consumer can reconnect to one that does not convert its group. Such a consumer is
-// made to continue from the group's real offsets.
+// every proxy, because a converted consumer can reconnect to one that does not convert it.
 #include <spdlog/spdlog.h>
-
-#include <map>
 
 #include "base/parse_number.h"
 #include "net/log_limit.h"
-#include "proxy/filters/pull_via_pop/member_switch.h"
 #include "proxy/filters/registry.h"
 #include "pull_via_pop/virtual_offset.h"
-#include "queueing/topic_names.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -32,62 +27,34 @@ bool has_virtual_offset(const wire::Command& request) {
   }
 }
 
-// A late commit does not show that the client still has the queue.
-bool is_virtual_pull(const wire::Command& request) {
-  return request.code == wire::request_code::kPullMessage || request.code == wire::request_code::kLitePullMessage;
-}
-
 class VirtualOffsetGuard final : public Filter {
  public:
-  VirtualOffsetGuard(FilterContext context, const FilterEnvironment& environment)
-      : context_(std::move(context)), environment_(environment) {}
+  explicit VirtualOffsetGuard(FilterContext context) : context_(std::move(context)) {}
 
   FilterStatus on_request(ActiveRequest& request) override {
-    if (has_virtual_offset(request.command)) return reject(request);
-    if (returned_.empty()) return FilterStatus::next;
-    const auto member = returned_.find(MemberSwitch::group_of(request.command));
-    return member == returned_.end() ? FilterStatus::next : member->second->on_request(request);
-  }
-
-  void on_close() override {
-    for (const auto& [group, member] : returned_) member->close();
+    return has_virtual_offset(request.command) ? reject(request) : FilterStatus::next;
   }
 
  private:
-  static constexpr std::size_t kGroupsMax = 256;  // Consumers of further groups must be restarted.
-
   FilterStatus reject(ActiveRequest& request) {
     const wire::Fields& fields = request.command.fields;
     const std::string reason = fmt::format(
-        "group {:?} sent a virtual offset, which would skip its backlog; unless you are switching the group off, give "
-        "every proxy the same --pull-via-pop groups",
+        "group {:?} sent a virtual offset, which would skip its backlog; this proxy does not convert that consumer, "
+        "because it finds no record of POP for the group or lacks the consumer's key (--pull-via-pop-credentials)",
         fields.get("consumerGroup", fields.get("group")).substr(0, 255));
     if (log_limit_.admit()) spdlog::warn("proxy: {}: {}", request.from->address(), reason);
-    if (is_virtual_pull(request.command)) evict(request);
     context_.take(request).reply.send(wire::response_code::kIllegalOperation, reason);
     return FilterStatus::stop;
   }
 
-  void evict(const ActiveRequest& pull) {
-    const std::string group = MemberSwitch::group_of(pull.command);
-    if (!queueing::is_valid_group(group) || (returned_.size() >= kGroupsMax && !returned_.contains(group))) return;
-    std::shared_ptr<MemberSwitch>& member = returned_[group];
-    if (!member) member = std::make_shared<MemberSwitch>(environment_, context_, group, std::nullopt);
-    member->on_virtual_pull(pull);
-  }
-
   const FilterContext context_;
-  const FilterEnvironment environment_;
-  std::map<std::string, std::shared_ptr<MemberSwitch>> returned_;  // The consumers that were converted, by group.
   net::LogLimit log_limit_{std::chrono::seconds(10)};
 };
 
 }  // namespace
 
-FilterFactory virtual_offset_guard_filter(const FilterEnvironment& environment) {
-  return [environment](FilterContext context) {
-    return std::make_shared<VirtualOffsetGuard>(std::move(context), environment);
-  };
+FilterFactory virtual_offset_guard_filter() {
+  return [](FilterContext context) { return std::make_shared<VirtualOffsetGuard>(std::move(context)); };
 }
 
 }  // namespace gantry::proxy

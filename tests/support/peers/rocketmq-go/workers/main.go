@@ -28,6 +28,7 @@ var (
 	tag     = flag.String("tag", "*", "tag filter")
 	fail    = flag.String("fail", "", "key of a message that always fails")
 	hang    = flag.String("hang", "", "keys of messages whose handlers never return, separated by |")
+	gate    = flag.String("gate", "", "a file without which no handler returns")
 	user    = flag.String("user", "", "ACCESS_KEY:SECRET_KEY")
 	retryMs = flag.Int("retry_ms", 0, "every message fails once, and the retry of each 19th takes this long")
 	workMs  = flag.Int("work_ms", 0, "processing time per message")
@@ -75,6 +76,12 @@ func processOne(ctx context.Context, message *primitive.MessageExt) consumer.Con
 	event("start", message)
 	if *panics != "" && strings.HasPrefix(message.GetKeys(), *panics) {
 		panic("the handler of " + message.GetKeys() + " panics")
+	}
+	for *gate != "" {
+		if _, err := os.Stat(*gate); err == nil {
+			break
+		}
+		time.Sleep(20 * time.Millisecond)
 	}
 	if *hang != "" && strings.Contains("|"+*hang+"|", "|"+message.GetKeys()+"|") {
 		time.Sleep(24 * time.Hour)
