@@ -227,13 +227,35 @@ def switch_to_pull(system, deployment):
 @event(30, targets=MESHED, role="conversion", rollback="add-flag", weight=4)
 def remove_flag(system, deployment):
     system.without_flag.add(deployment)
-    return promises.mixed_conversion(roll(system, deployment), system.groups_of(deployment))
+    return roll(system, deployment)
 
 
 @event(30, targets=MESHED, weight=0)
 def add_flag(system, deployment):
     system.without_flag.discard(deployment)
-    return promises.mixed_conversion(roll(system, deployment), system.groups_of(deployment))
+    return roll(system, deployment)
+
+
+@event(20, targets=MESHED, weight=0)
+def mix_flags(system, deployment):
+    """One pod is replaced by one whose proxy lists no group, and the other keeps its flags."""
+    system.without_flag.add(deployment)
+    old = system.pods[deployment][0]
+    _start_successor(system, old, deployment)
+    old.stop()
+    return promises.members_change(system.groups_of(deployment), overlaps=True)
+
+
+@event(30, targets=tuple(workload.UNFIT_GROUPS), weight=0)
+def unfit_group(system, kind):
+    """A listed group starts that must not be converted."""
+    groups = [workload.UNFIT_GROUPS[kind]]
+    if kind == "colliding":
+        groups.insert(0, workload.NAMESAKE)
+    for group in groups:
+        system.add_group(group)
+        time.sleep(promises.UNCOMMITTED_S)
+    return promises.members_change(groups)
 
 
 # Brokers and name servers

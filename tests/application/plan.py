@@ -24,6 +24,11 @@ REGRESSIONS = {
     "masters": ("none", "drain,wait:80,stop-failures,wait:40,kill-master,wait:10"),
 }
 SCENARIOS = REGRESSIONS | {
+    "unsafe-conversions": (
+        "none",
+        "unfit-group:two-addresses,unfit-group:colliding,mix-flags:go,mix-flags:meshed,wait:40,freeze-proxy:meshed,"
+        "kill-proxy:meshed,wait:10",
+    ),
     "lost-machine": ("none", "lose-machine:slave,wait:10"),
     "rotated-keys": ("secured,distant", "rotate-keys"),
     "slow-handler": ("secured,distant", "slow-handler"),

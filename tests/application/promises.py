@@ -42,15 +42,6 @@ def members_change(groups, outage_s=0, overlaps=False):
     return {group.name: Cost(outage_s + takeover_s(group), UNCOMMITTED_S, overlaps) for group in groups}
 
 
-def mixed_conversion(costs, groups):
-    """Each commit of an unconverted member moves the POP offset back to its oldest unfinished message.
-
-    The pods overlap for up to 10 s, with about one commit a second. Each copy can return twice as a retry.
-    """
-    flagged = {group.name for group in groups if group.conversion == "flag"}
-    return {name: dataclasses.replace(cost, repeats=30) if name in flagged else cost for name, cost in costs.items()}
-
-
 def broker_outage(groups, outage_s, changes_master):
     """A new master has no queue locks, and only older copies of some offsets."""
     routes_s = ROUTE_REFRESH_S if changes_master else 0

@@ -98,11 +98,11 @@ class System:
         return [group for group in self.groups if group.deployment == deployment]
 
     def _conversion_options(self, deployment):
-        for group in self.groups_of(deployment) if "conversion" in self.roles else ():
-            if group.conversion == "switch":
-                yield from ("--pull-via-pop-switchable", group.name)
-            elif group.conversion == "flag" and deployment not in self.without_flag:
-                yield from ("--pull-via-pop", group.name)
+        if "conversion" not in self.roles or deployment in self.without_flag:
+            return []
+        listed = [group for group in self.groups_of(deployment) if group.conversion == "flag"]
+        listed += [group for group in workload.UNFIT_GROUPS.values() if group.deployment == deployment]
+        return [f"--pull-via-pop={group.name}" for group in listed]
 
     def start_pod(self, deployment):
         """Returns before its consumers have started."""
@@ -119,6 +119,8 @@ class System:
 
     def _consume(self, pod, group):
         namesrv = pod.proxy.address if pod.proxy and group.deployment != "direct" else self.cluster.namesrv
+        if pod.proxy and group.lists_name_server:
+            namesrv += f";{self.cluster.namesrv}"
         addresses = {"namesrv": namesrv, "grpc": pod.proxy.grpc if pod.proxy else self._apache_grpc}
         pod.command("consume", group=group.name, client=group.client, topic=group.topic, tag=group.tag, **addresses)
 

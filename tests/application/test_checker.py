@@ -247,7 +247,7 @@ def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
         for index, (name, _, target) in enumerate(step.partition(":") for step in steps):
             drawn.add(name)
             assert not EVENTS[name].rollback or f"{EVENTS[name].rollback}:{target}" in steps[index:]
-    assert drawn == set(EVENTS) - {"stop-failures"}
+    assert drawn == set(EVENTS) - {"stop-failures", "mix-flags", "unfit-group"}  # Only scenarios have these.
 
 
 @pytest.mark.parametrize(

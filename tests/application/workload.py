@@ -18,6 +18,7 @@ class Group:
     topic: str
     tag: str = "*"
     conversion: str = ""  # "flag" or "switch": how the group is served by POP, if the run has that role.
+    lists_name_server: bool = False  # Beside its proxy's address.
 
     @property
     def is_ordered(self):
@@ -60,6 +61,14 @@ GROUPS = (
     Group("jobs", "monolith", "job", "notices"),
     *(Group(f"module-{number}", "monolith", "push", "notices") for number in range(20)),
 )
+
+# The proxies of `meshed` list these groups, which events add. Converted, the first would skip its backlog at a
+# broker, and the second would leave its redeliveries to NAMESAKE. So both must keep pulling.
+UNFIT_GROUPS = {
+    "two-addresses": Group("two-addresses", "meshed", "push", "renders", lists_name_server=True),
+    "colliding": Group("pay", "meshed", "push", "renders"),
+}
+NAMESAKE = Group("pay_renders", "direct", "push", "pings")
 
 # The last four are transactions. An open one stays undecided at every check.
 ORDER_STYLES = {"plain": 70, "level": 6, "timer": 6, "commit": 9, "commit-at-check": 3, "rollback": 3, "open": 3}

@@ -266,6 +266,7 @@ def test_alerts_select_real_series_and_are_silent_on_a_healthy_system(query, rol
     for rule in rules_of(role):
         expression = rule["expr"].replace('job="gantry"', f'job="{role}"')
         for selector in re.findall(r"\w+\{[^}]*\}", expression):
-            if not selector.startswith(EXPIRY):
+            # An objection has a series only while it lasts. tests/mesh/peers/pull_via_pop/test_check.py reads those.
+            if not selector.startswith(EXPIRY) and not selector.startswith("gantry_proxy_pop_objections"):
                 wire.wait_until(lambda selector=selector: query(selector), 60, selector)
         wire.wait_until(lambda expression=expression: query(expression) == [], 60, f"silence of {rule['alert']}")

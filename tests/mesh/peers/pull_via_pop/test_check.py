@@ -1,4 +1,4 @@
-"""The proxy, `gantry group switch` and `gantry doctor` refuse the same conversions, and the group keeps its messages."""
+"""The proxy, `gantry group switch` and `gantry doctor` refuse the same conversions, and no message is harmed."""
 
 import signal
 
