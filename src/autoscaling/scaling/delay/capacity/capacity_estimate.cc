@@ -17,6 +17,7 @@ constexpr double kTrialBackOff = 4;
 constexpr double kTrialSeconds = 300;  // The HPA scales in only after this time.
 constexpr double kLateRecoverySeconds = 3 * kTrialSeconds;
 constexpr double kRecoveredShare = 0.8;  // of the best throughput
+constexpr double kAsFastShare = 0.9;     // the same
 constexpr double kSettledSeconds = 86'400;
 constexpr double kCostlyTrialAfterSeconds = 7 * kSettledSeconds;
 constexpr double kScaleInFailsWithinSeconds = 600;
@@ -152,7 +153,11 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   const auto& worst = evidence.worst;
   if (worst && worst->at_most < std::min(limit_, bounds.configured.value_or(limit_))) {
     // One slow message can stop a replica for a whole window, so one reading at most halves the capacity.
-    on_measured(std::max(worst->capacity, std::min(capacity_.rate.value_or(limit_), capacity_.best.at_least) / 2));
+    const double best = capacity_.best.at_least;
+    const double rate = std::max(worst->capacity, std::min(capacity_.rate.value_or(limit_), best) / 2);
+    // A first trial that measures a little less than the replicas have just handled does not show slower ones.
+    const bool confirms_best = !capacity_.is_known() && follows_scale_in() && rate >= kAsFastShare * best;
+    on_measured(confirms_best ? std::max(rate, best) : rate);
   } else if (evidence.falls_behind && phase_ == Phase::exploring) {
     on_measured(capacity_.best.at_least);
   } else if (evidence.outgrown && (!capacity_.is_known() || phase_ == Phase::exploring)) {

@@ -163,10 +163,11 @@ class GroupSizer {
     return sample_.scale_in_pause_s.value_or(std::min(scales_.pause, scales_.budget()));
   }
 
-  // Records rarely wait for a serial poller that is mostly idle, however slow it is.
+  // Records rarely wait for a serial poller that is mostly idle, however slow it is. The measured commit interval would
+  // hide the waits, because a busy member commits only after its polls.
   bool has_waiting_records() const {
-    const auto waiting = std::ranges::count_if(flow_.partitions,
-                                               [&](const PartitionFlow& one) { return one.oldest_s > scales_.commit; });
+    const auto waiting = std::ranges::count_if(
+        flow_.partitions, [&](const PartitionFlow& one) { return one.oldest_s > options_.commit_interval_s; });
     return sample_.is_serial && !flow_.single_step && static_cast<double>(waiting) > kBusyPartitions * current_;
   }
 
