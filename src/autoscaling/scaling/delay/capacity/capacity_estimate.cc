@@ -17,7 +17,6 @@ constexpr double kTrialBackOff = 4;
 constexpr double kTrialSeconds = 300;  // The HPA scales in only after this time.
 constexpr double kLateRecoverySeconds = 3 * kTrialSeconds;
 constexpr double kRecoveredShare = 0.8;  // of the best throughput
-constexpr double kAsFastShare = 0.9;     // the same
 constexpr double kSettledSeconds = 86'400;
 constexpr double kCostlyTrialAfterSeconds = 7 * kSettledSeconds;
 constexpr double kScaleInFailsWithinSeconds = 600;
@@ -156,7 +155,7 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
     const double best = capacity_.best.at_least;
     const double rate = std::max(worst->capacity, std::min(capacity_.rate.value_or(limit_), best) / 2);
     // A first trial that measures a little less than the replicas have just handled does not show slower ones.
-    const bool confirms_best = !capacity_.is_known() && follows_scale_in() && rate >= kAsFastShare * best;
+    const bool confirms_best = !capacity_.is_known() && follows_scale_in() && rate >= kRecoveredShare * best;
     on_measured(confirms_best ? std::max(rate, best) : rate);
   } else if (evidence.falls_behind && phase_ == Phase::exploring) {
     on_measured(capacity_.best.at_least);
