@@ -34,12 +34,17 @@ from:
 {{- include "gantry-scaler.namedPorts" (include "gantry-scaler.config" . | fromYaml) -}}
 {{- end -}}
 
+{{- /* A template cannot catch a forbidden lookup, but Helm's error shows this name. */ -}}
+{{- define "without this permission, set networkPolicy.kedaNamespace" -}}
+{{- lookup "apiregistration.k8s.io/v1" "APIService" "" "v1beta1.external.metrics.k8s.io" | toJson -}}
+{{- end -}}
+
 {{- /* The value, or else the namespace from which KEDA serves external metrics. */ -}}
 {{- define "gantry-scaler.kedaNamespace" -}}
 {{- if .Values.networkPolicy.kedaNamespace -}}
   {{- .Values.networkPolicy.kedaNamespace -}}
 {{- else -}}
-  {{- $service := lookup "apiregistration.k8s.io/v1" "APIService" "" "v1beta1.external.metrics.k8s.io" | dig "spec" "service" dict -}}
+  {{- $service := include "without this permission, set networkPolicy.kedaNamespace" . | fromJson | dig "spec" "service" dict -}}
   {{- contains "keda" ($service.name | default "") | ternary $service.namespace "keda" -}}
 {{- end -}}
 {{- end -}}

@@ -7,12 +7,17 @@
 {{- mulf (trimSuffix $suffix $text) (get $factors $suffix) 1000 | minf 1e18 | ceil | int64 }}
 {{- end }}
 
+{{- /* Takes (list KIND NAMESPACE). A template cannot catch a forbidden lookup, but Helm's error shows this name. */ -}}
+{{- define "without this permission, set fitResources=false" -}}
+{{- lookup "v1" (first .) (last .) "" | toJson }}
+{{- end }}
+
 {{- /* What the namespace's LimitRanges and quotas demand of one resource, in thousandths. Takes (list $ NAME). */ -}}
 {{- define "gantry-scaler.namespaceBounds" -}}
 {{- $namespace := (first .).Release.Namespace }}
 {{- $name := last . }}
 {{- $bounds := dict }}
-{{- range (lookup "v1" "LimitRange" $namespace "").items }}
+{{- range (include "without this permission, set fitResources=false" (list "LimitRange" $namespace) | fromJson).items }}
 {{- /* Each pod has one container, so the bounds for pods and for containers both apply. */}}
 {{- range $item := .spec.limits }}
 {{- range $field := list "min" "max" "default" "maxLimitRequestRatio" }}
@@ -23,7 +28,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- range (lookup "v1" "ResourceQuota" $namespace "").items }}
+{{- range (include "without this permission, set fitResources=false" (list "ResourceQuota" $namespace) | fromJson).items }}
 {{- $hard := .spec.hard | default dict }}
 {{- if hasKey $hard (print "limits." $name) }}{{ $_ := set $bounds "needsLimit" true }}{{ end }}
 {{- if pick $hard $name (print "requests." $name) }}{{ $_ := set $bounds "needsRequest" true }}{{ end }}

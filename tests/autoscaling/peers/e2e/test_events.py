@@ -146,19 +146,37 @@ def test_explain_works_at_each_replica_of_the_default_release(plane, brokers, na
         wait_until(lambda command=command: "lag 0 / 10" in gantry.command(*command, check=False).stdout, 30, host)
 
 
-def test_an_installer_without_the_permission_for_events_can_use_the_default_values(plane, helm, namespace, tmp_path):
+def installer(plane, namespace, tmp_path, *further_rules):
+    """The kubeconfig of an account that may create the chart's objects."""
     groups = ["apps", "policy", "networking.k8s.io", "autoscaling", "keda.sh"]
     verbs = ["get", "list", "watch", "create", "update", "patch", "delete"]  # neither escalate nor bind
     rules = [
         {"apiGroups": [""], "resources": ["secrets", "configmaps", "services", "serviceaccounts"], "verbs": verbs},
         {"apiGroups": [*groups, "rbac.authorization.k8s.io"], "resources": ["*"], "verbs": verbs},
+        *further_rules,
     ]
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": namespace}}
     plane.api.apply(yaml.safe_dump(role | {"rules": rules}))
     plane.api.kubectl("create", "serviceaccount", "installer", "-n", namespace)
     account = f"--serviceaccount={namespace}:installer"
     plane.api.kubectl("create", "clusterrolebinding", namespace, f"--clusterrole={namespace}", account)
-    kubeconfig = kubeconfig_of(plane, namespace, "installer", tmp_path)
+    return kubeconfig_of(plane, namespace, "installer", tmp_path)
+
+
+def test_a_forbidden_lookup_names_the_value_that_avoids_it(plane, helm, namespace, tmp_path):
+    install = [helm, installer(plane, namespace, tmp_path), namespace, "install", namespace, CHART]
+    keda, resources = "--set=networkPolicy.kedaNamespace=keda", "--set=fitResources=false"
+
+    assert "set networkPolicy.kedaNamespace" in run_helm(*install, resources).stderr
+    assert "set fitResources=false" in run_helm(*install, keda).stderr
+    installed = run_helm(*install, keda, resources)
+    assert installed.returncode == 0, installed.stderr
+
+
+def test_an_installer_without_the_permission_for_events_can_use_the_default_values(plane, helm, namespace, tmp_path):
+    looked_up = ["apiservices", "limitranges", "resourcequotas"]
+    reading = {"apiGroups": ["", "apiregistration.k8s.io"], "resources": looked_up, "verbs": ["get", "list"]}
+    kubeconfig = installer(plane, namespace, tmp_path, reading)
 
     installed = run_helm(helm, kubeconfig, namespace, "install", namespace, CHART)
     refused = run_helm(helm, kubeconfig, namespace, "upgrade", namespace, CHART, "--set", "events.enabled=true")
