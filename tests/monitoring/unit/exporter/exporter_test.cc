@@ -158,7 +158,7 @@ TEST_F(ExporterTest, GivenABrokerThatStopsThenWhatItHeldIsAbsentAndTheErrorIsCou
 
 TEST_F(ExporterTest, GivenABrokerThatFailsBeforeItsFilterScansThenOtherTagsAreNotInTheLowerBound) {
   config.filters[{"t", "g"}] = *lag::tag_filter("A");
-  config.request_timeout = 500ms;
+  config.request_timeout = 1s;  // The client sends no request with less than a quarter of its own 2 s left.
   a->on(code::kQueryConsumeQueue, [](remoting::Request& request) {
     wire::QueryConsumeQueueResponseBody one_match;
     one_match.queue_data.emplace_back().tags_code = 'A';
