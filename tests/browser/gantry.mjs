@@ -1,12 +1,13 @@
 // Starts gantry as a process, for tests of its pages and for pictures of them.
 import { spawn } from 'node:child_process';
+import { homedir } from 'node:os';
 
 /**
  * Answers once `ready` (regular expressions) all match what it prints: found (their first groups), stop(signal), signal(name). No file of
  * this machine says where an API server is.
  */
 export async function startGantry(binary, args, ready) {
-  const env = { ...process.env, HOME: '/nonexistent', GANTRY_NEW_SET_WAIT: '0s' };
+  const env = { XDG_CACHE_HOME: `${homedir()}/.cache`, ...process.env, HOME: '/nonexistent', GANTRY_NEW_SET_WAIT: '0s' };
   for (const name of ['KUBECONFIG', 'KUBERNETES_SERVICE_HOST']) delete env[name];
   const child = spawn(binary, args, { env });
   const ended = new Promise((done) => child.on('exit', done));
