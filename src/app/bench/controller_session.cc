@@ -11,7 +11,7 @@
 #include "net/clock.h"
 #include "net/endpoint.h"
 #include "net/spawn.h"
-#include "rocketmq/gather.h"
+#include "rocketmq/for_each.h"
 #include "wire/body.h"
 #include "wire/codes.h"
 
@@ -224,20 +224,13 @@ awaitable<Result<void>> ControllerSession::prepare() {
   }
   if (auto found = co_await find_leader(); !found) co_return found;
   for (std::size_t i = 0; i < options_.sets; ++i) sets_.push_back({new_name(), 0, 0, {}});
-  std::size_t next = 0;
   Result<void> outcome;
-  std::vector<awaitable<bool>> workers;
-  for (std::size_t i = 0; i < std::min(kPreparedAtOnce, sets_.size()); ++i) {
-    workers.push_back(
-        [](ControllerSession& self, std::size_t index, std::size_t& at, Result<void>& all) -> awaitable<bool> {
-          while (all && at < self.sets_.size()) {
-            ReplicaSet& set = self.sets_[at++];
-            if (auto made = co_await self.make_set_at_last(index, set); !made) all = made;
-          }
-          co_return true;
-        }(*this, i, next, outcome));
-  }
-  co_await rocketmq::gather(io_, std::move(workers));
+  rocketmq::IndexedWork<void> make = [&](std::size_t index) -> awaitable<void> {
+    if (!outcome) co_return;
+    const auto made = co_await make_set_at_last(index, sets_[index]);
+    if (!made) outcome = made;
+  };
+  co_await rocketmq::for_each(io_, sets_.size(), kPreparedAtOnce, std::move(make));
   net::spawn(io_, "the heartbeats of the bench", keep_alive());
   co_return outcome;
 }
@@ -261,23 +254,15 @@ awaitable<void> ControllerSession::keep_alive() {
 awaitable<std::size_t> ControllerSession::clean() {
   stopped_ = true;
   (void)co_await find_leader();
-  std::size_t next = 0, gone = 0;
-  std::vector<awaitable<bool>> workers;
-  for (std::size_t i = 0; i < kPreparedAtOnce; ++i) {
-    workers.push_back([](ControllerSession& self, std::size_t index, std::size_t& at,
-                         std::size_t& cleaned) -> awaitable<bool> {
-      while (at < self.named_) {
-        const std::string name = fmt::format("{}-{}", self.prefix_, at++);
-        const wire::CleanControllerBrokerDataRequestHeader header{kBenchCluster, name, std::nullopt, true,
-                                                                  net::unix_now_ms()};
-        const auto response =
-            co_await self.call(index, self.leader_, wire::make_request(code::kCleanBrokerData, header));
-        if (succeeded(response)) ++cleaned;
-      }
-      co_return true;
-    }(*this, i, next, gone));
-  }
-  co_await rocketmq::gather(io_, std::move(workers));
+  std::size_t gone = 0;
+  rocketmq::IndexedWork<void> clean_set = [&](std::size_t index) -> awaitable<void> {
+    const std::string name = fmt::format("{}-{}", prefix_, index);
+    const wire::CleanControllerBrokerDataRequestHeader header{kBenchCluster, name, std::nullopt, true,
+                                                              net::unix_now_ms()};
+    const auto response = co_await call(index, leader_, wire::make_request(code::kCleanBrokerData, header));
+    if (succeeded(response)) ++gone;
+  };
+  co_await rocketmq::for_each(io_, named_, kPreparedAtOnce, std::move(clean_set));
   co_return gone;
 }
 

@@ -41,13 +41,6 @@ std::string consumer_group_of(const Plan& plan, const kube::Deployment& workload
   return workload.metadata.name;
 }
 
-// Of a Deployment or a JobSet.
-template <class Workers>
-awaitable<bool> stopped(Workers& workers, std::chrono::milliseconds grace) {
-  co_await workers.stop(grace);
-  co_return true;
-}
-
 }  // namespace
 
 Show::Show(boost::asio::io_context& io, Plan plan, std::shared_ptr<rocketmq::Cluster> cluster,
@@ -253,9 +246,9 @@ awaitable<void> Show::stop(std::chrono::milliseconds grace) {
   replica_monitor_.stop();
   for (auto& runner : runners_) runner->stop();
   for (auto& object : scaled_jobs_) object->runner().stop();
-  std::vector<awaitable<bool>> ends;  // of all at the same time: the grace is there once
-  for (auto& deployment : deployments_) ends.push_back(stopped(*deployment, grace));
-  for (auto& object : scaled_jobs_) ends.push_back(stopped(object->jobs(), grace));
+  std::vector<awaitable<void>> ends;  // of all at the same time: the grace is there once
+  for (auto& deployment : deployments_) ends.push_back(deployment->stop(grace));
+  for (auto& object : scaled_jobs_) ends.push_back(object->jobs().stop(grace));
   co_await rocketmq::gather(io_, std::move(ends));
   reader_.stop();
   if (cluster_) cluster_->stop();

@@ -9,7 +9,7 @@
 #include "http/client.h"
 #include "kube_api/client.h"
 #include "net/resolver.h"
-#include "rocketmq/gather.h"
+#include "rocketmq/for_each.h"
 
 namespace gantry::scaler {
 namespace {
@@ -46,20 +46,10 @@ boost::asio::awaitable<PeerResponses> query_peers(boost::asio::io_context& io, n
   co_await lookup->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, ignored));
   const Result<net::Addresses> addresses = lookup->result();
   if (!addresses) co_return PeerResponses(1, std::unexpected(addresses.error()));
-  PeerResponses responses(addresses->size());
-  std::size_t next = 0;
-  const auto query_remaining = [&]() -> boost::asio::awaitable<bool> {
-    while (next < responses.size()) {
-      const std::size_t index = next++;
-      std::string address = net::to_string(net::Endpoint{(*addresses)[index].to_string(), peers.port});
-      responses[index] = co_await query_peer(std::move(address), path);
-    }
-    co_return true;
+  rocketmq::IndexedWork<Result<boost::json::object>> query = [&](std::size_t index) {
+    return query_peer(net::to_string(net::Endpoint{(*addresses)[index].to_string(), peers.port}), path);
   };
-  std::vector<boost::asio::awaitable<bool>> workers;
-  while (workers.size() < std::min(responses.size(), kPeerRequestsMax)) workers.push_back(query_remaining());
-  co_await rocketmq::gather(io, std::move(workers));
-  co_return responses;
+  co_return co_await rocketmq::for_each(io, addresses->size(), kPeerRequestsMax, std::move(query));
 }
 
 }  // namespace gantry::scaler

@@ -44,7 +44,7 @@ boost::asio::awaitable<bool> GroupLists::update(rocketmq::Route route, bool may_
     return now >= (is_long(*list) ? list->expires_at + kLongListKeptFor : list->expires_at);
   };
   std::vector<std::shared_ptr<List>> lists;
-  std::vector<boost::asio::awaitable<bool>> refreshes;
+  std::vector<boost::asio::awaitable<void>> refreshes;
   for (const wire::QueueData& queues : route.queues) {
     const std::string* address = route.master(queues.broker_name);
     if (address == nullptr || !cluster_->may_know(*address, wire::request_code::kNotification)) continue;
@@ -79,7 +79,7 @@ boost::asio::awaitable<std::optional<std::string>> GroupLists::group_to_wait_as(
   co_return name;
 }
 
-boost::asio::awaitable<bool> GroupLists::refresh(std::string broker, std::string address, std::shared_ptr<List> list) {
+boost::asio::awaitable<void> GroupLists::refresh(std::string broker, std::string address, std::shared_ptr<List> list) {
   using std::chrono::milliseconds;
   constexpr std::size_t kNamesMax = 100'000;    // Further groups count as missing.
   constexpr std::size_t kListBytesPerMs = 200;  // A long list is read less often.
@@ -87,7 +87,7 @@ boost::asio::awaitable<bool> GroupLists::refresh(std::string broker, std::string
   constexpr std::chrono::minutes kSettledFor{10};  // Brokers log every request that their ACL denies.
   if (const auto refreshing = list->refreshing) {
     co_await refreshing->async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
-    co_return false;
+    co_return;
   }
   list->refreshing = std::make_shared<boost::asio::steady_timer>(cluster_->io(), rocketmq::kNoDeadline);
   wire::Command request = wire::make_request(wire::request_code::kGetAllSubscriptiongroupConfig);
@@ -102,16 +102,15 @@ boost::asio::awaitable<bool> GroupLists::refresh(std::string broker, std::string
   list->expires_at = now + kAgeMax;
   if (!response) {
     if (list->has_timed_out || rocketmq::is_refusal(response.error())) list->expires_at = now + kSettledFor;
-    co_return false;
+    co_return;
   }
   auto names = lag::member_names(response->body, "subscriptionGroupTable", kNamesMax);
-  if (!names) co_return false;
+  if (!names) co_return;
   std::ranges::sort(*names);
   list->names = std::move(*names);
   const milliseconds age(response->body.size() / kListBytesPerMs);
   list->expires_at = list->creates_groups() ? now + std::clamp(age, kAgeMin, kAgeMax) : now + kSettledFor;
   list->bytes = response->body.size();
-  co_return true;
 }
 
 }  // namespace gantry::source_rocketmq

@@ -46,7 +46,7 @@ class GroupLists {
   };
 
   bool is_long(const List& list) const;
-  boost::asio::awaitable<bool> refresh(std::string broker, std::string address, std::shared_ptr<List> list);
+  boost::asio::awaitable<void> refresh(std::string broker, std::string address, std::shared_ptr<List> list);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::map<std::string, std::shared_ptr<List>> lists_;  // By address.

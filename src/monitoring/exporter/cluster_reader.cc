@@ -11,6 +11,7 @@
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
+#include "rocketmq/for_each.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
 #include "wire/bodies/consumer.h"
@@ -49,11 +50,6 @@ namespace {
 
 // Bodies that say everything of a broker are as large as a frame may be.
 constexpr wire::JsonLimits kLargeBody{16 * 1024 * 1024, 32, 8 * 1024 * 1024};
-
-asio::awaitable<bool> done_when(asio::awaitable<void> work) {
-  co_await std::move(work);
-  co_return true;
-}
 
 void take_stats(const wire::ConsumeStats& stats, GroupFacts& group) {
   for (const auto& [queue, offset] : stats.offset_table) {
@@ -209,9 +205,9 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
   lag::ReportWait wait;
   if (config_.single_run_time.count() == 0)
     wait = {false, std::chrono::steady_clock::now() + lag::ReportWait::kFirstReading};
-  std::vector<asio::awaitable<bool>> reports;
-  reports.push_back(done_when(held_.read(facts, wait)));
-  reports.push_back(done_when(read_client_details(*cluster_, config_, client_reports_, wait, facts)));
+  std::vector<asio::awaitable<void>> reports;
+  reports.push_back(held_.read(facts, wait));
+  reports.push_back(read_client_details(*cluster_, config_, client_reports_, wait, facts));
   co_await rocketmq::gather(cluster_->io(), std::move(reports));
   for (const std::string& name : config_.retired_brokers) facts.unread_topics.erase(name);
   co_await find_unread_topics(cycle);
@@ -233,20 +229,15 @@ asio::awaitable<void> ClusterReader::find_unread_topics(Cycle& cycle) {
     }
   }
   const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config_.request_timeout;
-  for (auto next = topics.begin(); next != topics.end();) {
-    auto topic = next;
-    std::vector<asio::awaitable<Result<rocketmq::Route>>> lookups;
-    for (; next != topics.end() && lookups.size() < config_.requests_in_flight_max; ++next)
-      lookups.push_back(cluster_->route(*next, rocketmq::Freshness::cached, deadline));
-    const auto routes = co_await rocketmq::gather(cluster_->io(), std::move(lookups));
-    for (const auto& route : routes) {
-      for (const std::string& broker : failed) {
-        const bool may_hold = route ? route->find_queues(broker) != nullptr : route.error().code != Errc::not_found;
-        if (may_hold) cycle.facts.unread_topics[broker].insert(*topic);
-      }
-      ++topic;
+  const std::vector<std::string> names(topics.begin(), topics.end());
+  rocketmq::IndexedWork<void> look_up = [&](std::size_t index) -> asio::awaitable<void> {
+    const auto route = co_await cluster_->route(names[index], rocketmq::Freshness::cached, deadline);
+    for (const std::string& broker : failed) {
+      const bool may_hold = route ? route->find_queues(broker) != nullptr : route.error().code != Errc::not_found;
+      if (may_hold) cycle.facts.unread_topics[broker].insert(names[index]);
     }
-  }
+  };
+  co_await rocketmq::for_each(cluster_->io(), names.size(), config_.requests_in_flight_max, std::move(look_up));
 }
 
 std::vector<ClusterReader::Job> ClusterReader::delay_jobs(BrokerFacts& broker) const {
@@ -317,31 +308,22 @@ asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<s
 }
 
 asio::awaitable<void> ClusterReader::run(Cycle& cycle, std::vector<Job> jobs) {
-  std::size_t next = 0;
-  auto work = [](ClusterReader& self, Cycle& cycle, std::vector<Job>& jobs,
-                 std::size_t& next) -> asio::awaitable<bool> {
-    while (next < jobs.size()) {
-      Job job = std::move(jobs[next++]);
-      if (job.broker->failed) continue;
-      const Job::Does does = job.does;
-      co_await (self.*does)(cycle, std::move(job));
-    }
-    co_return true;
+  rocketmq::IndexedWork<void> run_job = [&](std::size_t index) -> asio::awaitable<void> {
+    Job job = std::move(jobs[index]);
+    if (job.broker->failed) co_return;
+    const Job::Does does = job.does;
+    co_await (this->*does)(cycle, std::move(job));
   };
-  const std::size_t width = std::min(cycle.width, jobs.size());
-  std::vector<asio::awaitable<bool>> workers;
-  workers.reserve(width);
-  for (std::size_t i = 0; i < width; ++i) workers.push_back(work(*this, cycle, jobs, next));
-  co_await rocketmq::gather(cluster_->io(), std::move(workers));
+  co_await rocketmq::for_each(cluster_->io(), jobs.size(), cycle.width, std::move(run_job));
 }
 
 asio::awaitable<void> ClusterReader::read_lists(Cycle& cycle, BrokerFacts& broker) {
-  std::vector<asio::awaitable<bool>> requests;
-  requests.push_back(done_when(read_topics(cycle, broker)));
-  requests.push_back(done_when(read_group_names(cycle, broker)));
-  requests.push_back(done_when(read_committed(cycle, broker)));
-  requests.push_back(done_when(read_runtime(cycle, broker)));
-  requests.push_back(done_when(read_producers(cycle, broker)));
+  std::vector<asio::awaitable<void>> requests;
+  requests.push_back(read_topics(cycle, broker));
+  requests.push_back(read_group_names(cycle, broker));
+  requests.push_back(read_committed(cycle, broker));
+  requests.push_back(read_runtime(cycle, broker));
+  requests.push_back(read_producers(cycle, broker));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
   broker.fails_only_in_bulk = broker.failed && (broker.committed || broker.lists_all_groups || broker.runtime);
   for (const auto& [pair, filter] : config_.filters) {

@@ -39,17 +39,16 @@ boost::asio::awaitable<void> HeldMessagesReader::read(ClusterFacts& facts, lag::
       }
     }
   }
-  std::vector<boost::asio::awaitable<bool>> reads;
+  std::vector<boost::asio::awaitable<void>> reads;
   reads.reserve(pairs.size());
   for (auto& [names, pair] : pairs) reads.push_back(read_pair(pair, wait, facts.reported[names]));
   co_await rocketmq::gather(io_, std::move(reads));
 }
 
-boost::asio::awaitable<bool> HeldMessagesReader::read_pair(Pair& pair, lag::ReportWait wait, ReportedPair& result) {
+boost::asio::awaitable<void> HeldMessagesReader::read_pair(Pair& pair, lag::ReportWait wait, ReportedPair& result) {
   lag::HeldQuery& query = pair.query;
   if (!pair.is_set_to_pop) result.mode = co_await modes_.read(query.topic, query.group, query.lists.front(), wait);
   if (result.mode != lag::MemberMode::classic) result.held = co_await held_.read(std::move(query), wait);
-  co_return true;
 }
 
 }  // namespace gantry::exporter

@@ -24,7 +24,7 @@ class HeldMessagesReader {
     bool is_set_to_pop = false;
   };
 
-  boost::asio::awaitable<bool> read_pair(Pair& pair, lag::ReportWait wait, ReportedPair& result);
+  boost::asio::awaitable<void> read_pair(Pair& pair, lag::ReportWait wait, ReportedPair& result);
 
   boost::asio::io_context& io_;
   lag::MemberModeReader modes_;

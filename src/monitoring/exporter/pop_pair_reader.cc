@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "exporter/readings.h"
-#include "rocketmq/gather.h"
+#include "rocketmq/for_each.h"
 
 namespace gantry::exporter {
 namespace {
@@ -49,39 +48,31 @@ boost::asio::awaitable<void> PopPairReader::read(ClusterFacts& facts) {
   if (facts.is_at_endpoint) {
     for (const auto& pair : config_.named_pairs) facts.pop_pairs.try_emplace(pair);
   }
-  std::size_t left = facts.pop_pairs.size();
   const rocketmq::Deadline deadline =
       std::chrono::steady_clock::now() + std::max(config_.request_timeout, config_.single_run_time);
-  std::vector<boost::asio::awaitable<bool>> workers;
-  while (workers.size() < std::min(kPairsAtOnce, facts.pop_pairs.size())) {
-    workers.push_back(read_until(facts, left, deadline));
-  }
-  co_await rocketmq::gather(io_, std::move(workers));
+  rocketmq::IndexedWork<void> read_one = [&](std::size_t) { return read_next(facts, deadline); };
+  co_await rocketmq::for_each(io_, facts.pop_pairs.size(), kPairsAtOnce, std::move(read_one));
 }
 
-boost::asio::awaitable<bool> PopPairReader::read_until(ClusterFacts& facts, std::size_t& left,
-                                                       rocketmq::Deadline deadline) {
-  while (left > 0 && std::chrono::steady_clock::now() < deadline) {
-    --left;
-    auto pair = facts.pop_pairs.upper_bound(last_read_);
-    if (pair == facts.pop_pairs.end()) pair = facts.pop_pairs.begin();
-    last_read_ = pair->first;
-    lag::LagQuery query{.topic = pair->first.first, .group = pair->first.second, .policy = config_.policy};
-    // Its lag is unknown anyway, and the reading would wait for the unresponsive broker.
-    if (is_on_unresponsive_broker(facts, query.topic)) continue;
-    query.needs.dead_letter = false;
-    if (const auto given = config_.filters.find(pair->first); given != config_.filters.end()) {
-      query.filter = given->second;
-    }
-    auto reading = co_await lag_.read(std::move(query));
-    if (reading) {
-      reading->queues = {};
-      pair->second.reading = std::move(*reading);
-    } else {
-      ++facts.errors["pop_group"];
-    }
+boost::asio::awaitable<void> PopPairReader::read_next(ClusterFacts& facts, rocketmq::Deadline deadline) {
+  if (std::chrono::steady_clock::now() >= deadline) co_return;
+  auto pair = facts.pop_pairs.upper_bound(last_read_);
+  if (pair == facts.pop_pairs.end()) pair = facts.pop_pairs.begin();
+  last_read_ = pair->first;
+  lag::LagQuery query{.topic = pair->first.first, .group = pair->first.second, .policy = config_.policy};
+  // Its lag is unknown anyway, and the reading would wait for the unresponsive broker.
+  if (is_on_unresponsive_broker(facts, query.topic)) co_return;
+  query.needs.dead_letter = false;
+  if (const auto given = config_.filters.find(pair->first); given != config_.filters.end()) {
+    query.filter = given->second;
   }
-  co_return true;
+  auto reading = co_await lag_.read(std::move(query));
+  if (reading) {
+    reading->queues = {};
+    pair->second.reading = std::move(*reading);
+  } else {
+    ++facts.errors["pop_group"];
+  }
 }
 
 }  // namespace gantry::exporter

@@ -21,7 +21,7 @@ class PopPairReader {
   boost::asio::awaitable<void> read(ClusterFacts& facts);
 
  private:
-  boost::asio::awaitable<bool> read_until(ClusterFacts& facts, std::size_t& left, rocketmq::Deadline deadline);
+  boost::asio::awaitable<void> read_next(ClusterFacts& facts, rocketmq::Deadline deadline);
 
   boost::asio::io_context& io_;
   const Config& config_;

@@ -8,6 +8,7 @@
 #include "net/clock.h"
 #include "queueing/subscription.h"
 #include "rocketmq/client_endpoint.h"
+#include "rocketmq/for_each.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
 
@@ -31,11 +32,8 @@ constexpr std::size_t kScannedMatchesMax = 4'000'000;
 asio::awaitable<void> run_scans(asio::io_context& io, std::string address, std::vector<asio::awaitable<bool>> scans) {
   constexpr std::size_t kAtEndpointMax = 8;
   const std::size_t width = rocketmq::split_endpoint(address) ? kAtEndpointMax : scans.size();
-  for (auto next = scans.begin(); next != scans.end();) {
-    std::vector<asio::awaitable<bool>> batch;
-    while (next != scans.end() && batch.size() < width) batch.push_back(std::move(*next++));
-    co_await rocketmq::gather(io, std::move(batch));
-  }
+  rocketmq::IndexedWork<bool> start = [&](std::size_t index) { return std::move(scans[index]); };
+  co_await rocketmq::for_each(io, scans.size(), width, std::move(start));
 }
 
 }  // namespace

@@ -1,8 +1,6 @@
 #include "lag/client_facts.h"
 
-#include <algorithm>
-
-#include "rocketmq/gather.h"
+#include "rocketmq/for_each.h"
 
 namespace gantry::lag {
 namespace {
@@ -26,19 +24,6 @@ boost::asio::awaitable<Result<void>> read_client_queue(rocketmq::AdminQueries ad
   co_return Result<void>();
 }
 
-boost::asio::awaitable<Result<void>> read_client_queues(rocketmq::AdminQueries admin, const TopicBroker& broker,
-                                                        const LagQuery& query, FactsByQueue& facts,
-                                                        FactsByQueue::iterator& next) {
-  while (next != facts.end()) {
-    QueueFacts& queue = next++->second;
-    if (auto read = co_await read_client_queue(admin, broker, query, queue); !read) {
-      next = facts.end();
-      co_return read;
-    }
-  }
-  co_return Result<void>();
-}
-
 }  // namespace
 
 boost::asio::awaitable<Result<FactsByQueue>> read_client_facts(boost::asio::io_context& io,
@@ -53,14 +38,14 @@ boost::asio::awaitable<Result<FactsByQueue>> read_client_facts(boost::asio::io_c
     facts[id].broker = broker.name;
     facts[id].queue_id = id;
   }
-  auto next = facts.begin();
-  std::vector<boost::asio::awaitable<Result<void>>> readers;
-  while (readers.size() < std::min(kClientQueuesAtOnce, facts.size()))
-    readers.push_back(read_client_queues(admin, broker, query, facts, next));
-  const auto results = co_await rocketmq::gather(io, std::move(readers));
-  for (const Result<void>& result : results) {
-    if (!result) co_return std::unexpected(result.error());
-  }
+  std::optional<Error> failure;
+  rocketmq::IndexedWork<void> read_queue = [&](std::size_t id) -> boost::asio::awaitable<void> {
+    if (failure) co_return;
+    const auto read = co_await read_client_queue(admin, broker, query, facts[static_cast<std::int32_t>(id)]);
+    if (!read && !failure) failure = read.error();
+  };
+  co_await rocketmq::for_each(io, facts.size(), kClientQueuesAtOnce, std::move(read_queue));
+  if (failure) co_return std::unexpected(*failure);
   co_return facts;
 }
 

@@ -53,14 +53,14 @@ bool is_behind(const FactsByQueue::value_type& entry) {
   return queue.committed != false && std::max(queue.consumer_offset, queue.min_offset) < queue.broker_offset;
 }
 
-// An awaitable<bool> that puts its result where it belongs, so that requests of different kinds can be gathered.
+// Puts the result where it belongs, so that requests of different kinds can be gathered.
 template <class T, class Target>
-asio::awaitable<bool> into(asio::awaitable<Result<T>> request, Target& result) {
+asio::awaitable<void> into(asio::awaitable<Result<T>> request, Target& result) {
   result = co_await std::move(request);
-  co_return true;
 }
 
-asio::awaitable<bool> read_members(AdminQueries admin, std::string address, const LagQuery& query, FactsAtBroker& part) {
+asio::awaitable<void> read_members(AdminQueries admin, std::string address, const LagQuery& query,
+                                   FactsAtBroker& part) {
   auto listed = co_await admin.consumer_connection(std::move(address), query.group);
   if (listed) {
     part.profile = profile_of(*listed, query.topic);
@@ -71,7 +71,6 @@ asio::awaitable<bool> read_members(AdminQueries admin, std::string address, cons
   } else {
     part.members.emplace(std::unexpected(listed.error()));
   }
-  co_return true;
 }
 
 }  // namespace
@@ -96,7 +95,7 @@ asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin
   Result<wire::TopicStatsTable> topic_stats;
   Result<wire::ConsumeStats> consume_stats;
   Result<wire::QueryConsumeTimeSpanBody> spans = fail(Errc::cancelled, "not asked for");
-  std::vector<asio::awaitable<bool>> requests;
+  std::vector<asio::awaitable<void>> requests;
   requests.push_back(into(admin.topic_stats(address, query.topic), topic_stats));
   requests.push_back(into(admin.consume_stats(address, query.group, query.topic), consume_stats));
   if (query.needs.age) requests.push_back(into(admin.time_span(address, query.topic, query.group), spans));
@@ -283,7 +282,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   }
   Result<FactsByQueue> facts;
   std::optional<Retries> told;
-  std::vector<asio::awaitable<bool>> requests;
+  std::vector<asio::awaitable<void>> requests;
   requests.push_back(into(read_facts(admin, broker, query, &told, &part), facts));
   const LagNeeds& needs = query.needs;
   const bool expected = tell_retries_.contains(address);

@@ -67,4 +67,7 @@ boost::asio::awaitable<std::vector<T>> gather(boost::asio::io_context& io, std::
   co_return results;
 }
 
+// The same for coroutines without a result.
+boost::asio::awaitable<void> gather(boost::asio::io_context& io, std::vector<boost::asio::awaitable<void>> all);
+
 }  // namespace gantry::rocketmq

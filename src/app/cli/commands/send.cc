@@ -142,7 +142,7 @@ asio::awaitable<void> wait_for_turn(const SendOptions& options, asio::io_context
 
 // Sends message after message until all are sent. A broker that is away is waited for, so that a restart in the middle
 // loses nothing; messages keep their ids over that.
-asio::awaitable<bool> sender(const SendOptions& options, rocketmq::Producer& producer, asio::io_context& io,
+asio::awaitable<void> sender(const SendOptions& options, rocketmq::Producer& producer, asio::io_context& io,
                              Progress& progress) {
   while (progress.next < options.count && !progress.failed && !progress.stopping) {
     if (options.rate > 0) co_await wait_for_turn(options, io, progress);
@@ -174,7 +174,6 @@ asio::awaitable<bool> sender(const SendOptions& options, rocketmq::Producer& pro
       co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
     }
   }
-  co_return true;
 }
 
 asio::awaitable<int> run_send(const SendOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
@@ -188,7 +187,7 @@ asio::awaitable<int> run_send(const SendOptions& options, std::shared_ptr<rocket
   rocketmq::Producer producer(cluster, config);
   const auto begin = std::chrono::steady_clock::now();
   const std::size_t senders = options.sharding_key.empty() ? options.in_flight : 1;  // order needs one at a time
-  std::vector<asio::awaitable<bool>> all;
+  std::vector<asio::awaitable<void>> all;
   all.reserve(senders);
   for (std::size_t i = 0; i < senders; ++i) all.push_back(sender(options, producer, cluster->io(), progress));
   net::Shutdown shutdown(cluster->io(), [&progress](int) { progress.stopping = true; });

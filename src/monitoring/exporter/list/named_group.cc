@@ -6,6 +6,7 @@
 #include "queueing/lite_topics.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/client_endpoint.h"
+#include "rocketmq/for_each.h"
 #include "rocketmq/gather.h"
 
 namespace gantry::exporter {
@@ -70,17 +71,12 @@ boost::asio::awaitable<std::vector<Result<lag::LagReading>>> read_each_topic(boo
                                                                              lag::LagSource& source,
                                                                              lag::LagQuery query, TopicNames topics) {
   constexpr std::size_t kTopicsAtOnce = 16;
-  std::vector<Result<lag::LagReading>> readings;
-  for (auto next = topics.begin(); next != topics.end();) {
-    std::vector<boost::asio::awaitable<Result<lag::LagReading>>> requests;
-    for (; next != topics.end() && requests.size() < kTopicsAtOnce; ++next) {
-      query.topic = *next;
-      requests.push_back(source.read(query));
-    }
-    auto batch = co_await rocketmq::gather(io, std::move(requests));
-    std::ranges::move(batch, std::back_inserter(readings));
-  }
-  co_return readings;
+  const std::vector<std::string> names(topics.begin(), topics.end());
+  rocketmq::IndexedWork<Result<lag::LagReading>> read_topic = [&](std::size_t index) {
+    query.topic = names[index];
+    return source.read(query);
+  };
+  co_return co_await rocketmq::for_each(io, names.size(), kTopicsAtOnce, std::move(read_topic));
 }
 
 // Each topic's reading includes the retry topic that all of them share.

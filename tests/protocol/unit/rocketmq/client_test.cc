@@ -4,6 +4,7 @@
 
 #include "rocketmq/admin.h"
 #include "rocketmq/connection_advice.h"
+#include "rocketmq/for_each.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/producer.h"
 #include "unit/rocketmq/fake_cluster.h"
@@ -339,6 +340,28 @@ TEST_F(ClientTest, GivenCoroutinesWhenGatheredThenResultsKeepTheirOrder) {
   for (int i = 0; i < 5; ++i) all.push_back(number(io, i));
   EXPECT_THAT(await(io, gather(io, std::move(all))), ElementsAre(0, 1, 2, 3, 4));
   EXPECT_TRUE(await(io, gather(io, std::vector<asio::awaitable<int>>{})).empty());
+}
+
+TEST_F(ClientTest, ForEachBoundsTheWorkInFlightAndASlowOneHoldsUpNoOther) {
+  Wakeup others_ended(io);
+  std::vector<std::size_t> ended;
+  int in_flight = 0, most_in_flight = 0;
+  const IndexedWork<std::size_t> work = [&](std::size_t index) -> asio::awaitable<std::size_t> {
+    most_in_flight = std::max(most_in_flight, ++in_flight);
+    if (index == 0) {
+      co_await others_ended.wait(std::chrono::seconds(2));
+    } else {
+      co_await number(io, 9);
+    }
+    --in_flight;
+    ended.push_back(index);
+    if (ended.size() == 4) others_ended.notify();
+    co_return index * 10;
+  };
+  EXPECT_THAT(await(io, for_each(io, 5, 2, work)), ElementsAre(0, 10, 20, 30, 40));
+  EXPECT_THAT(ended, ElementsAre(1, 2, 3, 4, 0));
+  EXPECT_EQ(most_in_flight, 2);
+  EXPECT_TRUE(await(io, for_each(io, 0, 2, work)).empty());
 }
 
 }  // namespace
