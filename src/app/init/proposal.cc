@@ -7,13 +7,12 @@
 #include "base/list_text.h"
 #include "base/words.h"
 #include "init/kafka_limits.h"
+#include "scaling/lag_threshold.h"
 
 namespace gantry::init {
 namespace {
 
 constexpr double kAssumedTargetSeconds = 60;
-constexpr std::int64_t kAssumedLagThreshold = 100;
-constexpr std::int64_t kLagThresholdMin = 10;
 constexpr std::int32_t kDerivedReplicasMax = 100;  // KEDA's default
 constexpr std::int32_t kAssumedPopReplicas = 10;
 constexpr std::int32_t kAssumedPopGrowth = 4;  // times today's replicas
@@ -350,14 +349,12 @@ class Proposer {
     }
     const double seen = doubt.empty() ? measured_.capacity_at_least : 0;
     const double rate = out_.capacity.value_or(std::max(seen, measured_.unbatched_capacity.value_or(0)));
-    out_.lag_threshold = std::max<std::int64_t>(kLagThresholdMin, std::llround(rate * target_s / 2));
+    const auto threshold = scaling::lag_threshold_for(target_s, rate, out_.capacity.has_value());
+    out_.lag_threshold = threshold.messages;
     const char* basis = rate > seen ? "of one replica with batches of one" : "that one replica was seen to handle";
     std::string reason = fmt::format("half the target at the {} messages a second {}", rate_value(rate),
                                      out_.capacity ? "of one replica" : basis);
-    if (!out_.capacity && out_.lag_threshold < kAssumedLagThreshold) {
-      out_.lag_threshold = kAssumedLagThreshold;
-      reason = "ASSUMED: messages per replica while the capacity is unknown";
-    }
+    if (threshold.is_assumed) reason = "ASSUMED: messages per replica while the capacity is unknown";
     add("lagThreshold", std::to_string(out_.lag_threshold), std::move(reason));
   }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "scaling/lag_threshold.h"
 #include "survey/group_model.h"
 #include "survey/thinning.h"
 
@@ -11,7 +12,6 @@ namespace {
 
 constexpr double kSavingShareMin = 0.01;
 constexpr double kDefaultReplicasMax = 100;  // as in `gantry init`
-constexpr double kLagThresholdMin = 10;
 constexpr double kSpareFactor = 1.05;  // Members that never fell behind were not busy all the time.
 constexpr double kCommitSecondsMin = 5;
 constexpr double kCommitShareMax =
@@ -24,7 +24,8 @@ std::int64_t commit_seconds(const GroupModel& model) {
 
 // What `gantry init` writes for a group whose capacity it could not measure.
 simulator::Policy delay_target(const GroupResult& group, const GroupModel& model, double target_s) {
-  const double threshold = std::max(kLagThresholdMin, std::round(group.rate.per_member * target_s / 2));
+  const auto threshold =
+      static_cast<double>(scaling::lag_threshold_for(target_s, group.rate.per_member, /*is_capacity=*/false).messages);
   double replicas_max = kDefaultReplicasMax;
   for (const double members : model.members) replicas_max = std::fmax(replicas_max, members);
   simulator::Policy policy;
