@@ -13,35 +13,25 @@
 namespace gantry::simulator {
 namespace {
 
-constexpr std::string_view kPageStart = R"(<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<style>
-:root { color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; }
-body { max-width: 1400px; margin: 24px auto; padding: 0 20px; }
+constexpr std::string_view kReportStyle = R"(
+body { max-width: 1400px; }
 h1 { font-size: 22px; } h2 { font-size: 17px; margin: 0; } h3 { font-size: 13px; margin: 12px 0 0; }
 p { margin: 2px 0; opacity: .8; } p, h2 { overflow-wrap: anywhere; }
 p.headline { font-size: 18px; font-weight: 600; opacity: 1; margin-bottom: 12px; }
-.summary { overflow-x: auto; margin: 20px 0; } p + main { margin-top: 8px; }
-table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; }
-th { font-size: 12px; } th, td { padding: 6px 10px; text-align: right; border-bottom: 1px solid #8884; }
-th:first-child, td:first-child { text-align: left; }
+.summary { margin: 20px 0; } p + main { margin-top: 8px; }
+th { font-size: 12px; } th:first-child, td:first-child { text-align: left; }
 main { display: grid; gap: 16px; grid-template-columns: repeat(auto-fit, minmax(min(360px, 100%), 1fr)); }
-section { border: 1px solid #8884; border-radius: 8px; padding: 14px; max-width: 760px; }
-svg { display: block; width: 100%; } text { font-size: 11px; fill: currentColor; opacity: .75; }
-path { fill: none; stroke-width: 1.5; stroke-linejoin: round; } line { stroke: #8884; }
+section { max-width: 760px; }
 line.target { stroke: #e5484d; stroke-dasharray: 5 4; } text.target { fill: #e5484d; opacity: 1; }
 main.observed { grid-template-columns: repeat(auto-fit, minmax(min(520px, 100%), 1fr)); }
 p.legend { margin-bottom: 8px; font-weight: 600; opacity: 1; } p.legend span { margin-right: 20px; }
 @media print {
-  :root { color-scheme: light; font-size: 11px; } body { margin: 0; padding: 0; } section { break-inside: avoid; }
-  .summary { overflow: visible; } th { font-size: 9px; } th, td { padding: 3px; }
+  :root { font-size: 11px; } th { font-size: 9px; } th, td { padding: 3px; }
   td:first-child { overflow-wrap: anywhere; min-width: 70px; }
 }
-</style>
 )";
 
-// The plot area within a view box of 520 x 130.
-constexpr double kPlotLeft = 46, kPlotWidth = 450, kPlotBottom = 108, kPlotHeight = 100;
+constexpr double kPlotHeight = 100;
 constexpr std::size_t kPlotBuckets = 900;
 
 struct Chart {
@@ -64,11 +54,6 @@ constexpr std::array kCharts = {
 const std::vector<Sample>& charted(const Outcome& outcome) {
   return outcome.peaks.empty() ? outcome.samples : outcome.peaks;
 }
-
-struct Tick {
-  double part;  // of the time axis, from 0 to 1
-  std::string label;
-};
 
 // Up to six round times, all in one unit.
 std::vector<Tick> elapsed_ticks(std::int64_t end_ms) {
@@ -104,16 +89,11 @@ std::optional<double> axis_top(const Chart& chart, const std::vector<Outcome>& o
   return round_axis_top(*peak);
 }
 
-std::string axis_label(double value) {
-  if (value >= 1e6) return fmt::format("{:g}M", value / 1e6);
-  return value >= 1e3 ? fmt::format("{:g}k", value / 1e3) : fmt::format("{:g}", value);
-}
-
 // Long runs are drawn as the lowest and highest value of each bucket, so that no peak is lost.
 std::string line_path(const Chart& chart, std::span<const Sample> samples, double top) {
   const auto end_ms = static_cast<double>(samples.back().at_ms);
   const std::size_t stride = samples.size() / kPlotBuckets + 1;
-  const auto y_of = [&](double value) { return kPlotBottom - value / top * kPlotHeight; };
+  const Plot plot{kPlotHeight, top};
   std::string path;
   bool drawing = false;
   for (std::size_t i = 0; i < samples.size(); i += stride) {
@@ -121,10 +101,10 @@ std::string line_path(const Chart& chart, std::span<const Sample> samples, doubl
         std::ranges::minmax(samples.subspan(i, std::min(stride, samples.size() - i)), {}, chart.value);
     const auto low = chart.value(extremes.min), high = chart.value(extremes.max);
     if (high) {
-      const double x = kPlotLeft + static_cast<double>(samples[i].at_ms) / end_ms * kPlotWidth;
+      const double x = Plot::x(static_cast<double>(samples[i].at_ms) / end_ms);
       if (drawing && chart.stepped) path += fmt::format("H{:.1f}", x);
-      path += fmt::format("{}{:.1f} {:.1f}", drawing ? 'L' : 'M', x, y_of(*high));
-      if (low && low != high) path += fmt::format("V{:.1f}", y_of(*low));
+      path += fmt::format("{}{:.1f} {:.1f}", drawing ? 'L' : 'M', x, plot.y(*high));
+      if (low && low != high) path += fmt::format("V{:.1f}", plot.y(*low));
     }
     drawing = high.has_value();
   }
@@ -133,21 +113,13 @@ std::string line_path(const Chart& chart, std::span<const Sample> samples, doubl
 
 // Without the lines and the closing tag.
 std::string chart_axes(const Chart& chart, const Outcome& outcome, double top, const std::vector<Tick>& ticks) {
-  std::string svg = fmt::format(R"(<h3>{0}</h3><svg viewBox="0 0 520 130" role="img" aria-label="{0}">)", chart.title);
-  for (const double part : {0.0, 0.5, 1.0}) {
-    svg += fmt::format(R"(<line x1="{0}" x2="{1}" y1="{2}" y2="{2}"/>)"
-                       R"(<text x="{0}" y="{2}" dx="-6" dy="4" text-anchor="end">{3}</text>)",
-                       kPlotLeft, kPlotLeft + kPlotWidth, kPlotBottom - part * kPlotHeight, axis_label(part * top));
-  }
-  for (const auto& [part, label] : ticks) {
-    svg += fmt::format(R"(<text x="{}" y="125" text-anchor="{}">{}</text>)", kPlotLeft + part * kPlotWidth,
-                       part == 1 ? "end" : "middle", label);
-  }
+  const Plot plot{kPlotHeight, top};
+  std::string svg = fmt::format("<h3>{}</h3>{}", chart.title, plot.start_svg(chart.title, ticks));
   if (chart.shows_target && outcome.target_ms) {
     const double target_s = *outcome.target_ms / 1'000;
     svg += fmt::format(R"(<line class="target" x1="{0}" x2="{1}" y1="{2:.1f}" y2="{2:.1f}"/>)"
                        R"(<text class="target" x="{1}" y="{2:.1f}" dy="-4" text-anchor="end">target {3:g} s</text>)",
-                       kPlotLeft, kPlotLeft + kPlotWidth, kPlotBottom - target_s / top * kPlotHeight, target_s);
+                       Plot::x(0), Plot::x(1), plot.y(target_s), target_s);
   }
   return svg;
 }
@@ -167,7 +139,7 @@ bool ends_with_uncommitted(const Outcome& outcome) {
 // Leaves out the columns without any value.
 std::string summary_table(const std::vector<Outcome>& outcomes) {
   const auto rows = summary_rows(outcomes);
-  std::string table = "<div class=\"summary\"><table>\n";
+  std::string table = "<div class=\"summary scroll\"><table>\n";
   for (const auto& row : rows) {
     table += "<tr>";
     for (std::size_t i = 0; i < row.size(); ++i) {
@@ -187,8 +159,7 @@ std::string summary_table(const std::vector<Outcome>& outcomes) {
 
 std::string page_head(std::string_view title, std::string_view heading, const std::vector<std::string>& paragraphs,
                       const std::string& headline) {
-  std::string page = fmt::format("{}<title>{}</title></head><body><h1>{}</h1>\n", kPageStart, escape_html(title),
-                                 escape_html(heading));
+  std::string page = fmt::format("{}<h1>{}</h1>\n", html_head(title, kReportStyle), escape_html(heading));
   if (!headline.empty()) page += fmt::format("<p class=\"headline\">{}</p>\n", escape_html(headline));
   for (const std::string& paragraph : paragraphs) page += fmt::format("<p>{}</p>\n", escape_html(paragraph));
   return page;

@@ -13,32 +13,24 @@ namespace {
 
 constexpr std::size_t kChartsMax = 6;
 
-constexpr std::string_view kSurveyHead = R"(<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy"
-  content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
-<title>Consumer group survey</title>
-<style>
-:root { color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; --blue: #2f81f7; --green: #2da44e; }
-body { max-width: 1120px; margin: 32px auto; padding: 0 20px; overflow-wrap: anywhere; }
+constexpr std::string_view kSurveyStyle = R"(
+:root { --blue: #2f81f7; --green: #2da44e; } body { max-width: 1120px; overflow-wrap: anywhere; }
 h1 { font-size: 26px; line-height: 1.25; margin: 6px 0 20px; } h2 { font-size: 18px; margin: 36px 0 8px; }
 h3 { font-size: 16px; margin: 0; } p { margin: 4px 0; } ul { margin: 0; padding-left: 20px; }
 small, .quiet { opacity: .72; font-weight: 400; } td small { display: block; }
 .cards { display: grid; gap: 14px; grid-template-columns: repeat(auto-fit, minmax(min(220px, 100%), 1fr)); }
 .charts { display: grid; gap: 14px; grid-template-columns: repeat(auto-fill, minmax(min(440px, 100%), 1fr)); }
-.cards div, section { border: 1px solid #8884; border-radius: 10px; padding: 14px 16px; break-inside: avoid; }
+.cards div { border: 1px solid #8884; border-radius: 10px; padding: 14px 16px; break-inside: avoid; }
 .cards b { display: block; font-size: 28px; line-height: 1.3; } .saved { color: var(--green); }
-.late { color: #d9730d; font-weight: 600; } .scroll { overflow-x: auto; }
-table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; overflow-wrap: normal; }
-th, td { padding: 7px 10px; text-align: right; vertical-align: top; border-bottom: 1px solid #8884; }
+.late { color: #d9730d; font-weight: 600; }
+table { overflow-wrap: normal; } td { vertical-align: top; }
 th { font-size: 13px; vertical-align: bottom; } td { white-space: nowrap; }
 th.text, td.text { text-align: left; white-space: normal; }
 td:first-child { min-width: 160px; overflow-wrap: anywhere; }
 th button { all: unset; cursor: pointer; } th button:focus-visible { outline: 2px solid var(--blue); }
 th[aria-sort=descending] button::after { content: " \2193"; } th[aria-sort=ascending] button::after { content: " \2191"; }
 summary { cursor: pointer; } code { display: block; font-size: 12px; margin: 6px 0; user-select: all; }
-svg { display: block; width: 100%; margin-top: 8px; } text { font-size: 11px; fill: currentColor; opacity: .72; }
-line { stroke: #8883; } path { fill: none; stroke-width: 1.5; stroke-linejoin: round; }
+svg { margin-top: 8px; }
 path.real { stroke: #7d8590; } path.predicted { stroke: var(--blue); } path.between { fill: #2da44e26; }
 .legend { margin-bottom: 10px; } .legend span { margin-right: 18px; }
 .legend i { display: inline-block; width: 16px; margin-right: 6px; vertical-align: middle; border-top: 3px solid; }
@@ -53,13 +45,12 @@ path.real { stroke: #7d8590; } path.predicted { stroke: var(--blue); } path.betw
 }
 @media screen and (max-width: 520px) { text { font-size: 18px; } }
 @media print {
-  :root { color-scheme: light; font-size: 12px; } body { margin: 0; padding: 0; } h1 { font-size: 20px; }
+  :root { font-size: 12px; } h1 { font-size: 20px; }
   .cards { grid-template-columns: repeat(4, 1fr); } .cards b { font-size: 20px; } .hint { display: none; }
   .charts { grid-template-columns: 1fr 1fr; } text { font-size: 16px; } h2, .legend { break-after: avoid; }
-  .scroll { overflow: visible; } tr { break-inside: avoid; } th { font-size: 10px; }
+  tr { break-inside: avoid; } th { font-size: 10px; }
   th, td { padding: 4px; white-space: normal; } td:first-child { min-width: 110px; } td.text { overflow-wrap: anywhere; }
 }
-</style></head><body>
 )";
 
 constexpr std::string_view kSurveyEnd = R"(<script>
@@ -78,8 +69,7 @@ headings.forEach((heading, column) => heading.addEventListener('click', () => {
 </script></body></html>
 )";
 
-// The plot area within a view box of 520 x 178.
-constexpr double kLeft = 44, kWidth = 470, kBottom = 150, kHeight = 138;
+constexpr double kPlotHeight = 148;
 
 std::string html_text(std::string_view text) { return simulator::escape_html(escape_line(text)); }
 
@@ -120,21 +110,16 @@ std::string cards(const Survey& survey, const std::vector<Row>& rows, const Term
          "</div>\n";
 }
 
-std::string chart_axes(const Grid& grid, double top) {
+std::vector<simulator::Tick> date_ticks(const Grid& grid) {
   constexpr std::int64_t kDatesFromMs = 3 * 86'400'000;
   const std::int64_t length_ms = grid.time_ms(grid.points - 1) - grid.start_ms;
-  std::string svg;
+  std::vector<simulator::Tick> ticks;
   for (const double part : {0.0, 0.5, 1.0}) {
     const auto time = fmt::gmtime((grid.start_ms + std::llround(part * static_cast<double>(length_ms))) / 1'000);
-    const char* inner_anchor = part == 0 ? "start" : "middle";
-    svg += fmt::format(R"(<line x1="{0}" x2="{1}" y1="{2}" y2="{2}"/>)"
-                       R"(<text x="{0}" y="{2}" dx="-6" dy="4" text-anchor="end">{3:g}</text>)"
-                       R"(<text x="{4}" y="173" text-anchor="{5}">{6}</text>)",
-                       kLeft, kLeft + kWidth, kBottom - part * kHeight, part * top, kLeft + part * kWidth,
-                       part == 1 ? "end" : inner_anchor,
-                       length_ms < kDatesFromMs ? fmt::format("{:%b %d %H:%M}", time) : fmt::format("{:%b %d}", time));
+    ticks.push_back(
+        {part, length_ms < kDatesFromMs ? fmt::format("{:%b %d %H:%M}", time) : fmt::format("{:%b %d}", time)});
   }
-  return svg;
+  return ticks;
 }
 
 // Two lines and the area between them, for each run of covered points.
@@ -143,10 +128,10 @@ std::string chart_svg(const Estimate& group) {
   for (const auto& point : group.chart) {
     if (point) peak = std::max({peak, point->replicas, point->predicted_replicas});
   }
-  const double top = simulator::round_axis_top(peak * 1.05);
+  const simulator::Plot plot{kPlotHeight, simulator::round_axis_top(peak * 1.05)};
   const auto at = [&](std::size_t i, double value) {
-    const double x = kLeft + (static_cast<double>(i) + 0.5) / static_cast<double>(group.chart.size()) * kWidth;
-    return fmt::format("{:.1f} {:.1f} ", x, kBottom - value / top * kHeight);
+    const double part = (static_cast<double>(i) + 0.5) / static_cast<double>(group.chart.size());
+    return fmt::format("{:.1f} {:.1f} ", simulator::Plot::x(part), plot.y(value));
   };
   std::string paths;
   for (std::size_t i = 0; i < group.chart.size(); ++i) {
@@ -162,8 +147,7 @@ std::string chart_svg(const Estimate& group) {
                          R"(<path class="predicted" d="M{1}"/>)",
                          real, predicted, saved_backwards);
   }
-  return fmt::format(R"(<svg viewBox="0 0 520 178" role="img" aria-label="Real and predicted replicas">{}{}</svg>)",
-                     chart_axes(group.grid, top), paths);
+  return plot.start_svg("Real and predicted replicas", date_ticks(group.grid)) + paths + "</svg>";
 }
 
 // The swatches are borders, because browsers print no backgrounds.
@@ -258,7 +242,7 @@ std::string list_section(std::string_view heading, const std::vector<std::string
 std::string survey_html(const Survey& survey) {
   const std::vector<Row> rows = rows_of(survey);
   const Terms terms = terms_of(survey);
-  std::string page(kSurveyHead);
+  std::string page = simulator::html_head("Consumer group survey", kSurveyStyle);
   page += fmt::format("<p class=\"quiet\">Gantry survey of {} &middot; {} &middot; {}</p>\n<h1>{}</h1>\n",
                       subject_text(survey), html_text(survey.origin), period_text(survey.grid),
                       html_text(headline(survey)));
