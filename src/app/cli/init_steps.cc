@@ -4,6 +4,7 @@
 #include <fstream>
 #include <iostream>
 
+#include "base/duration.h"
 #include "base/escape.h"
 #include "base/list_text.h"
 #include "base/shell_word.h"
@@ -13,13 +14,12 @@
 #include "init/values_merge.h"
 #include "init/yaml_files.h"
 #include "net/text_file.h"
-#include "simulator/report.h"
 
 namespace gantry::cli {
 namespace {
 
 std::string watch_text(const InitOptions& options) {
-  return simulator::duration_text(std::chrono::duration<double>(options.watch).count());
+  return duration_text(std::chrono::duration<double>(options.watch).count());
 }
 
 }  // namespace

@@ -134,45 +134,34 @@ ListCells figure_cells(const LagRow& row, const GroupRow* group, const ListStyle
   return cells;
 }
 
-// Rows of a name, figures and text. to_table would align a column to the left as soon as a figure has a mark or a unit.
-class FigureTable {
- public:
-  void add(std::string name, ListCells figures, ListCells texts) {
-    widths_.resize(figures.size());
-    for (std::size_t i = 0; i < figures.size(); ++i) widths_[i] = std::max(widths_[i], figures[i].size());
-    ListCells& row = rows_.emplace_back(ListCells{std::move(name)});
-    std::ranges::move(figures, std::back_inserter(row));
-    std::ranges::move(texts, std::back_inserter(row));
-  }
+ListCells list_row(std::string name, ListCells figures, ListCells texts) {
+  ListCells row{std::move(name)};
+  std::ranges::move(figures, std::back_inserter(row));
+  std::ranges::move(texts, std::back_inserter(row));
+  return row;
+}
 
-  std::string text() const {
-    std::vector<ListCells> rows = rows_;
-    for (ListCells& row : rows) {
-      for (std::size_t i = 0; i < widths_.size(); ++i) row[i + 1].insert(0, widths_[i] - row[i + 1].size(), ' ');
-    }
-    return to_table(rows);
-  }
-
- private:
-  std::vector<ListCells> rows_;
-  std::vector<std::size_t> widths_;  // Of the figures.
-};
+// Figures are right aligned even if they have a mark or a unit.
+std::string list_table(const std::vector<ListCells>& rows, const ListStyle& style) {
+  std::vector<Align> alignment(1 + figure_headings(style).size(), Align::right);
+  alignment.front() = Align::left;
+  return to_table(rows, std::move(alignment));
+}
 
 std::string table_of_topics(const GroupRow& group, const ListStyle& style) {
-  FigureTable table;
-  table.add("TOPIC", figure_headings(style), {"NOTE"});
-  for (const LagRow& topic : group.topics) table.add(topic.name, figure_cells(topic, nullptr, style), {});
-  table.add("(total)", figure_cells(group, &group, style), {note_cell(group)});
-  return table.text();
+  std::vector<ListCells> rows{list_row("TOPIC", figure_headings(style), {"NOTE"})};
+  for (const LagRow& topic : group.topics)
+    rows.push_back(list_row(topic.name, figure_cells(topic, nullptr, style), {}));
+  rows.push_back(list_row("(total)", figure_cells(group, &group, style), {note_cell(group)}));
+  return list_table(rows, style);
 }
 
 std::string table_of_groups(const GroupList& list, const ListStyle& style) {
-  FigureTable table;
-  table.add("GROUP", figure_headings(style), {"NOTE", "TOPICS"});
+  std::vector<ListCells> rows{list_row("GROUP", figure_headings(style), {"NOTE", "TOPICS"})};
   for (const GroupRow& group : list.groups)
-    table.add(group.name, figure_cells(group, &group, style), {note_cell(group), topics_cell(group)});
+    rows.push_back(list_row(group.name, figure_cells(group, &group, style), {note_cell(group), topics_cell(group)}));
   const bool is_estimate = std::ranges::any_of(list.groups, [](const GroupRow& it) { return !it.estimates.empty(); });
-  return fmt::format("{}\n{}, total lag {}\n", table.text(), plural(std::ssize(list.groups), "group"),
+  return fmt::format("{}\n{}, total lag {}\n", list_table(rows, style), plural(std::ssize(list.groups), "group"),
                      lag_cell(exporter::total_lag(list), is_estimate));
 }
 

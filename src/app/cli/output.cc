@@ -51,26 +51,33 @@ void add_output_option(CLI::App& command, Format& format) {
       ->type_name("FORMAT");
 }
 
-std::string to_table(const std::vector<std::vector<std::string>>& cells) {
-  std::vector<std::vector<std::string>> rows = cells;
-  for (auto& row : rows) std::ranges::transform(row, row.begin(), escape_line);
-  std::vector<std::size_t> widths;
-  std::vector<bool> right;
+std::string to_table(const std::vector<std::vector<std::string>>& rows) {
+  std::vector<Align> alignment;
   for (std::size_t r = 0; r < rows.size(); ++r) {
-    widths.resize(std::max(widths.size(), rows[r].size()), 0);
-    right.resize(widths.size(), true);
+    alignment.resize(std::max(alignment.size(), rows[r].size()), Align::right);
     for (std::size_t c = 0; c < rows[r].size(); ++c) {
-      widths[c] = std::max(widths[c], rows[r][c].size());
-      if (r > 0 && !is_number(rows[r][c])) right[c] = false;
+      if (r > 0 && !is_number(rows[r][c])) alignment[c] = Align::left;
     }
   }
+  return to_table(rows, std::move(alignment));
+}
+
+std::string to_table(const std::vector<std::vector<std::string>>& rows, std::vector<Align> alignment) {
+  std::vector<std::vector<std::string>> escaped = rows;
+  std::vector<std::size_t> widths;
+  for (auto& row : escaped) {
+    std::ranges::transform(row, row.begin(), escape_line);
+    widths.resize(std::max(widths.size(), row.size()), 0);
+    for (std::size_t c = 0; c < row.size(); ++c) widths[c] = std::max(widths[c], row[c].size());
+  }
+  alignment.resize(widths.size(), Align::left);
   std::string out;
-  for (const auto& row : rows) {
+  for (const auto& row : escaped) {
     std::string line;
     for (std::size_t c = 0; c < row.size(); ++c) {
       if (c > 0) line += "  ";
-      line += right[c] && rows.size() > 1 ? fmt::format("{:>{}}", row[c], widths[c])
-                                          : fmt::format("{:<{}}", row[c], widths[c]);
+      line += alignment[c] == Align::right ? fmt::format("{:>{}}", row[c], widths[c])
+                                           : fmt::format("{:<{}}", row[c], widths[c]);
     }
     line.erase(line.find_last_not_of(' ') + 1);
     out += line + "\n";

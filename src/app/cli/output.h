@@ -16,6 +16,9 @@ void add_output_option(CLI::App& command, Format& format);
 
 // Columns of equal width, left aligned, numbers right aligned; the first row is the heading.
 std::string to_table(const std::vector<std::vector<std::string>>& rows);
+// The same with the alignment of the first columns. The others are left aligned.
+enum class Align { left, right };
+std::string to_table(const std::vector<std::vector<std::string>>& rows, std::vector<Align> alignment);
 // Block style YAML of a JSON value. Strings are quoted where a plain one would be read as something else.
 std::string to_yaml(const boost::json::value& value);
 // What a table shows of a value: text without quotes, "-" for null.

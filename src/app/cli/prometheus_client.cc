@@ -4,13 +4,13 @@
 #include <cmath>
 #include <thread>
 
+#include "base/duration.h"
 #include "base/escape.h"
 #include "base/parse_number.h"
 #include "cli/installed_scaler.h"
 #include "cli/output.h"
 #include "http/client.h"
 #include "init/blocking.h"
-#include "simulator/report.h"
 #include "source_prometheus/tls_context.h"
 
 namespace gantry::cli {
@@ -33,7 +33,7 @@ constexpr std::size_t kSamplesPerRequestMax = 2'500'000, kPointsPerResponseMax =
 constexpr std::int64_t kPointsPerRequestMin = 100;
 constexpr std::size_t kMatrixValuesMax = 8'000'000, kMatrixBytesMax = std::size_t{256} << 20;  // Then the query fails.
 
-std::string wait_text(std::chrono::duration<double> wait) { return simulator::duration_text(wait.count()); }
+std::string wait_text(std::chrono::duration<double> wait) { return duration_text(wait.count()); }
 
 void add_to_matrix(const boost::json::value& labels, const boost::json::array& pairs, const survey::Grid& grid,
                    survey::Matrix& matrix) {

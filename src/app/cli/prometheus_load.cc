@@ -2,15 +2,15 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "base/duration.h"
 #include "base/list_text.h"
 #include "cli/prometheus_client.h"
-#include "simulator/report.h"
 #include "survey/reader.h"
 
 namespace gantry::cli {
 namespace {
 
-std::string span_text(std::int64_t ms) { return simulator::duration_text(static_cast<double>(ms) / 1'000); }
+std::string span_text(std::int64_t ms) { return duration_text(static_cast<double>(ms) / 1'000); }
 
 void add_load_notes(const PrometheusClient& client, const survey::Grid& range, std::int64_t step_ms,
                     timeseries::Series& series) {

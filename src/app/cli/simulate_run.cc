@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/duration.h"
 #include "base/json_text.h"
 #include "base/words.h"
 #include "cli/simulate_observed.h"
@@ -239,7 +240,7 @@ class SimulateRun {
   }
 
   std::vector<std::string> description() const {
-    const auto time = [](std::int64_t ms) { return simulator::duration_text(static_cast<double>(ms) / 1'000); };
+    const auto time = [](std::int64_t ms) { return duration_text(static_cast<double>(ms) / 1'000); };
     const simulator::Workload& workload = options_.workload;
     const std::string input =
         fmt::format("{}, {}", json_text(boost::json::value(input_name())), time(series_.points.back().at_ms));

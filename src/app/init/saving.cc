@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/duration.h"
 #include "base/words.h"
 #include "simulator/report.h"
 #include "simulator/simulation.h"
@@ -30,7 +31,7 @@ std::vector<std::string> describe_saving(const simulator::Policy& policy, const 
   const double peak = std::ranges::max(load.points, {}, &timeseries::Point::value).value.value_or(0);
   const std::int64_t span_ms = load.points.back().at_ms;
   std::vector<std::string> lines{fmt::format("Load: {}, up to {:.4g} messages a second",
-                                             simulator::duration_text(static_cast<double>(span_ms) / 1'000), peak)};
+                                             duration_text(static_cast<double>(span_ms) / 1'000), peak)};
   const auto today = proposal.replicas_today;
   if (span_ms == 0 || peak == 0) {
     lines.emplace_back("Not simulated: Prometheus has no history of arrivals");

@@ -2,8 +2,7 @@
 
 #include <absl/strings/str_replace.h>
 #include <absl/time/time.h>
-
-#include <string>
+#include <fmt/format.h>
 
 namespace gantry {
 namespace {
@@ -28,6 +27,12 @@ std::optional<std::int64_t> parse_duration_ns(std::string_view text) {
   const auto smaller = parse_without_days(rest);
   if (!days || !smaller || *days + *smaller >= absl::Hours(100 * 365 * 24)) return std::nullopt;
   return absl::ToInt64Nanoseconds(*days + *smaller);
+}
+
+std::string duration_text(double seconds) {
+  if (seconds >= 2 * 86'400) return fmt::format("{:.3g} d", seconds / 86'400);
+  if (seconds >= 3'600) return fmt::format("{:.3g} h", seconds / 3'600);
+  return seconds >= 300 ? fmt::format("{:.3g} min", seconds / 60) : fmt::format("{:.4g} s", seconds);
 }
 
 }  // namespace gantry

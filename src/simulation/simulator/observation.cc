@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/duration.h"
 #include "simulator/report.h"
 
 namespace gantry::simulator {

@@ -36,12 +36,6 @@ json::array samples_json(const std::vector<Sample>& samples) {
 
 }  // namespace
 
-std::string duration_text(double seconds) {
-  if (seconds >= 2 * 86'400) return fmt::format("{:.3g} d", seconds / 86'400);
-  if (seconds >= 3'600) return fmt::format("{:.3g} h", seconds / 3'600);
-  return seconds >= 300 ? fmt::format("{:.3g} min", seconds / 60) : fmt::format("{:.4g} s", seconds);
-}
-
 std::string late_text(const Outcome& outcome) {
   if (!outcome.late_share) return "-";
   const double percent = *outcome.late_share * 100;

@@ -28,7 +28,4 @@ std::string observation_html(const std::string& workload, const std::vector<std:
                              const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
                              const std::string& headline);
 
-// "90 s", "30 min", "1.5 h", "7 d"
-std::string duration_text(double seconds);
-
 }  // namespace gantry::simulator

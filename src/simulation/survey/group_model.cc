@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/duration.h"
 #include "base/list_text.h"
-#include "simulator/report.h"
 #include "survey/waits.h"
 
 namespace gantry::survey {
@@ -63,7 +63,7 @@ class ModelBuilder {
   Result<GroupModel> build() {
     describe_history();
     if (covered_seconds() < kCoveredSecondsMin)
-      return fail(Errc::not_found, "its series cover less than {}", simulator::duration_text(kCoveredSecondsMin));
+      return fail(Errc::not_found, "its series cover less than {}", duration_text(kCoveredSecondsMin));
     if (memberless_messages() > kMemberlessShareMax * sum_of(flow_.total.consumed)) {
       return fail(Errc::not_found, "its offsets advance while the exporter shows no members, as with {}",
                   history_.is_kafka ? "KIP-848 or assign()" : "consumers behind Apache's proxy");
@@ -96,7 +96,7 @@ class ModelBuilder {
       note(fmt::format("Its commits have stopped in {}, so later messages there are left out.",
                        list_text(flow_.left_topics)));
     if (static_cast<double>(covered_.size()) < 0.95 * static_cast<double>(flow_.members.size()))
-      note(fmt::format("Its figures cover only {}.", simulator::duration_text(covered_seconds())));
+      note(fmt::format("Its figures cover only {}.", duration_text(covered_seconds())));
   }
 
   double memberless_messages() const {

@@ -8,10 +8,10 @@
 #include <cmath>
 #include <tuple>
 
+#include "base/duration.h"
 #include "base/list_text.h"
 #include "base/shell_word.h"
 #include "base/words.h"
-#include "simulator/report.h"
 
 namespace gantry::survey {
 namespace {
@@ -20,7 +20,7 @@ namespace json = boost::json;
 
 constexpr std::size_t kListedNamesMax = 20;
 
-std::string ms_text(std::int64_t ms) { return simulator::duration_text(static_cast<double>(ms) / 1'000); }
+std::string ms_text(std::int64_t ms) { return duration_text(static_cast<double>(ms) / 1'000); }
 
 std::string rate_text(const ProvenRate& rate) {
   const double value = rate.per_member;

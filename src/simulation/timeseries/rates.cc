@@ -4,6 +4,7 @@
 #include <cmath>
 #include <map>
 
+#include "base/duration.h"
 #include "base/words.h"
 #include "timeseries/cells.h"
 
@@ -33,11 +34,6 @@ Steps steps_of(const std::vector<Point>& points) {
 
 double seconds_of(std::int64_t ms) { return static_cast<double>(ms) / 1'000; }
 
-std::string length_text(std::int64_t ms) {
-  if (ms >= 7'200'000) return fmt::format("{:.1f} h", seconds_of(ms) / 3'600);
-  return ms >= 120'000 ? fmt::format("{:.3g} min", seconds_of(ms) / 60) : fmt::format("{:.3g} s", seconds_of(ms));
-}
-
 void fill_missing_rates(Series& series) {
   const auto first = std::ranges::find_if(series.points, [](const Point& point) { return point.value.has_value(); });
   double last = first == series.points.end() ? 0 : *first->value;
@@ -60,9 +56,9 @@ void note_gaps(Series& series, std::int64_t step_ms) {
     longest_ms = std::max(longest_ms, ms);
   }
   if (gaps == 0) return;
-  series.notes.push_back(
-      fmt::format("{} without samples, the longest of {} at {} from the start: the previous rate continues",
-                  plural(gaps, "gap"), length_text(longest_ms), length_text(longest_at_ms)));
+  series.notes.push_back(fmt::format(
+      "{} without samples, the longest of {} at {} from the start: the previous rate continues", plural(gaps, "gap"),
+      duration_text(seconds_of(longest_ms)), duration_text(seconds_of(longest_at_ms))));
 }
 
 // A counter may pause, and may be reset once in a while.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
+#include "base/duration.h"
 #include "base/json_members.h"
 #include "base/words.h"
 
@@ -19,11 +20,9 @@ double late_ratio(const ObservedTotals& totals, const ObservedTotals::Side& side
 
 std::string cost_sentence(const Comparison& comparison) {
   const ObservedTotals& totals = comparison.totals;
-  const std::string span = totals.seconds < 2 * kHourSeconds ? fmt::format("{:.0f} min", totals.seconds / 60)
-                                                             : fmt::format("{:.1f} h", totals.seconds / kHourSeconds);
-  return fmt::format(" In {} it used {:.2f} replica-hours, and Gantry would have used {}{:.2f}.", span,
-                     totals.real.replica_seconds / kHourSeconds, comparison.totals_are_bounds() ? "at most " : "",
-                     totals.predicted.replica_seconds / kHourSeconds);
+  return fmt::format(" In {} it used {:.2f} replica-hours, and Gantry would have used {}{:.2f}.",
+                     duration_text(totals.seconds), totals.real.replica_seconds / kHourSeconds,
+                     comparison.totals_are_bounds() ? "at most " : "", totals.predicted.replica_seconds / kHourSeconds);
 }
 
 std::string wait_sentence(const Comparison& comparison) {

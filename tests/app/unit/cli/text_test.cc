@@ -83,6 +83,13 @@ TEST(Table, GivenRowsThenColumnsAlignAndNumbersStandRight) {
   EXPECT_EQ(to_table({{"ONLY"}}), "ONLY\n");
 }
 
+TEST(Table, AGivenAlignmentReplacesTheGuess) {
+  EXPECT_EQ(to_table({{"NAME", "WAIT", "NOTE"}, {"1", ">=2m05s", "-"}, {"22", "3s"}}, {Align::left, Align::right}),
+            "NAME     WAIT  NOTE\n"
+            "1     >=2m05s  -\n"
+            "22         3s\n");
+}
+
 TEST(Yaml, GivenValuesThenBlockStyleThatReadsBackTheSame) {
   const json::value value = json::parse(
       R"({"topic":"orders","lag":7,"age":null,"list":[{"a":1,"b":[]},{"a":2,"b":[1,2]}],"empty":{},"text":"yes","number":"12","colon":"a: b","line":"a\nb"})");

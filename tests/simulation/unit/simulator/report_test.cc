@@ -21,11 +21,6 @@ Outcome short_outcome() {
   return outcome;
 }
 
-TEST(Report, DurationsHaveAFittingUnit) {
-  for (const auto& [seconds, text] : {std::pair(90, "90 s"), {1'800, "30 min"}, {5'400, "1.5 h"}, {604'800, "7 d"}})
-    EXPECT_EQ(duration_text(seconds), text);
-}
-
 TEST(Report, NamesOnlyThePoliciesThatMissThePercentile) {
   const Outcome outcome{.name = "a", .target_ms = 30'000, .late_share = 0.02, .miss_cause = "why"};
   EXPECT_THAT(miss_sentences({outcome}, 99),

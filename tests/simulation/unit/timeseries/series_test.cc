@@ -150,7 +150,7 @@ TEST(Series, RefusesAnUnnamedCounterThatPauses) {
 
 TEST(Series, NotesGapsAndRepeatedRows) {
   EXPECT_THAT(notes_of(R"([{"values":[[0,"9"],[60,"9"],[21660,"1"],[21720,"1"]]}])"),
-              testing::HasSubstr("1 gap without samples, the longest of 6.0 h"));
+              testing::HasSubstr("1 gap without samples, the longest of 6 h"));
   EXPECT_THAT(notes_of("t_s,rate\n0,300\n600,1100\n3600,1100\n"), testing::Not(testing::HasSubstr("gap")));
   EXPECT_THAT(notes_of("t,x\n0,1\n5,2\n5,2\n9,1\n"), testing::HasSubstr("dropped 1 repeated row"));
 }
