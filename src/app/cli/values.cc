@@ -8,6 +8,7 @@
 
 #include "base/duration.h"
 #include "base/parse_number.h"
+#include "base/rfc3339.h"
 #include "net/text_file.h"
 #include "queueing/topic_names.h"
 #include "yaml/kubectl_yaml.h"
@@ -33,7 +34,7 @@ std::optional<std::int64_t> local_time_ms(absl::CivilSecond civil) {
 }
 
 std::optional<std::int64_t> parse_date_ms(const std::string& text) {
-  if (absl::Time time; absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) return absl::ToUnixMillis(time);
+  if (const auto time_ms = parse_rfc3339_ms(text)) return time_ms;
   if (absl::CivilSecond civil; absl::ParseCivilTime(text, &civil)) return local_time_ms(civil);
   return std::nullopt;
 }

@@ -7,6 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "base/json_members.h"
+#include "base/rfc3339.h"
 #include "kube_api/client.h"
 
 namespace gantry::kube_api {
@@ -46,11 +47,12 @@ Result<ExecCredential> parse_exec_credential(std::string_view output, std::strin
     return fail(Errc::unauthenticated, "expected a token, or both clientCertificateData and clientKeyData");
   if (std::ranges::any_of(credential.token, [](unsigned char c) { return c < ' '; }))
     return fail(Errc::unauthenticated, "the token contains a control character");
-  if (const std::string expiry(text_in(*status, "expirationTimestamp")); !expiry.empty()) {
-    absl::Time time;
-    if (!absl::ParseTime(absl::RFC3339_full, expiry, &time, nullptr))
+  if (const std::string_view expiry = text_in(*status, "expirationTimestamp"); !expiry.empty()) {
+    const auto expires_ms = parse_rfc3339_ms(expiry);
+    if (!expires_ms)
       return fail(Errc::unauthenticated, "expirationTimestamp: expected a time such as 2030-01-31T12:00:00Z");
-    credential.expires_at = absl::ToChronoTime(time);
+    // A plain conversion would overflow after the year 2262.
+    credential.expires_at = absl::ToChronoTime(absl::FromUnixMillis(*expires_ms));
   }
   return credential;
 }

@@ -1,10 +1,9 @@
 #include "metrics_api/documents.h"
 
-#include <fmt/chrono.h>
+#include <fmt/format.h>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <ctime>
 
 #include "kube/quantity.h"
 
@@ -120,10 +119,6 @@ http::Response object_values(std::string_view metric, const std::vector<ObjectVa
                                  {"value", kube::format_quantity(value.value)}});
   }
   return http::json(list_of("MetricValueList", kCustomGroup, kCustomVersion, std::move(items)));
-}
-
-std::string timestamp_of(std::int64_t unix_seconds) {
-  return fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(unix_seconds)));
 }
 
 }  // namespace gantry::metrics_api

@@ -49,7 +49,4 @@ struct ObjectValue {
 http::Response object_values(std::string_view metric, const std::vector<ObjectValue>& values,
                              std::string_view timestamp);
 
-// RFC 3339 in UTC, to the second.
-std::string timestamp_of(std::int64_t unix_seconds);
-
 }  // namespace gantry::metrics_api

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/json_members.h"
+#include "base/rfc3339.h"
 #include "http/server.h"
 #include "kube/selector.h"
 #include "kube_api/pod_watch.h"
@@ -25,7 +26,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-std::string now() { return timestamp_of(net::unix_now_ms() / 1'000); }
+std::string now() { return rfc3339_text(net::unix_now_ms()); }
 
 Result<double> value_of(const scaling::TriggerReading& reading, Unit unit) {
   if (reading.error) return fail(Errc::unavailable, "{}", *reading.error);

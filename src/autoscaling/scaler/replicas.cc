@@ -1,11 +1,11 @@
 #include "scaler/replicas.h"
 
-#include <absl/time/time.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "base/json_members.h"
+#include "base/rfc3339.h"
 #include "kube/quantity.h"
 #include "kube/trigger.h"
 #include "triggers/formula.h"
@@ -32,10 +32,7 @@ std::optional<std::pair<std::string, std::string>> name_of(const json::object& o
 }
 
 std::optional<std::int64_t> created_ms(const json::object& metadata) {
-  const std::string created(text_in(metadata, "creationTimestamp"));
-  absl::Time time;
-  if (!absl::ParseTime(absl::RFC3339_full, created, &time, nullptr)) return std::nullopt;
-  return absl::ToUnixMillis(time);
+  return parse_rfc3339_ms(text_in(metadata, "creationTimestamp"));
 }
 
 struct Condition {

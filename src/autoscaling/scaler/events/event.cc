@@ -1,11 +1,12 @@
 #include "scaler/events/event.h"
 
-#include <fmt/chrono.h>
+#include <fmt/format.h>
 
 #include <boost/json/object.hpp>
 
 #include "base/escape.h"
 #include "base/json_text.h"
+#include "base/rfc3339.h"
 #include "base/utf8.h"
 
 namespace gantry::scaler {
@@ -51,8 +52,7 @@ std::string event_name(const ObjectEvent& event) {
 
 std::string event_json(const ObjectEvent& event, std::string_view host) {
   using boost::json::object;
-  constexpr std::int64_t kSecondMs = 1'000;
-  const std::string time = fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(event.at_ms / kSecondMs)));
+  const std::string time = rfc3339_text(event.at_ms);
   const bool warning = event.reason == EventReason::invalid_trigger || event.reason == EventReason::reading_unknown ||
                        event.reason == EventReason::delay_target_missed ||
                        event.reason == EventReason::members_mismatch;

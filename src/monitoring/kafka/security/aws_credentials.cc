@@ -1,7 +1,5 @@
 #include "kafka/security/aws_credentials.h"
 
-#include <absl/time/time.h>
-
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <cstdlib>
@@ -10,6 +8,7 @@
 
 #include "base/letter_case.h"
 #include "base/parse_number.h"
+#include "base/rfc3339.h"
 #include "base/trim.h"
 #include "http/url.h"
 #include "kafka/config/aws_endpoints.h"
@@ -61,11 +60,10 @@ std::string xml_element(std::string_view xml, std::string_view name) {
 }
 
 Result<AwsCredentials> temporary_credentials(AwsKeys keys, const std::string& expiration) {
-  absl::Time time;
-  if (keys.access_key_id.empty() || keys.secret_access_key.empty() ||
-      !absl::ParseTime(absl::RFC3339_full, expiration, &time, nullptr))
+  const auto expires_ms = parse_rfc3339_ms(expiration);
+  if (keys.access_key_id.empty() || keys.secret_access_key.empty() || !expires_ms)
     return fail(Errc::corrupt, "the response has no credentials with an expiration time");
-  return AwsCredentials{std::move(keys), sys_seconds(std::chrono::seconds(absl::ToUnixSeconds(time)))};
+  return AwsCredentials{std::move(keys), sys_seconds(std::chrono::seconds(*expires_ms / 1'000))};
 }
 
 // Retries with exponential backoff and full jitter, as the SDKs' standard mode does.
