@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "http/message.h"
+#include "http/url.h"
 
 namespace gantry::http {
 namespace {
@@ -37,6 +38,26 @@ TEST(Content, GivenAFileNameThenItsTypeIsKnown) {
 TEST(Message, GivenEveryErrorThenItHasAStatus) {
   for (int c = 0; c <= static_cast<int>(Errc::internal) + 1; ++c) EXPECT_GE(to_status(static_cast<Errc>(c)), 400);
   EXPECT_EQ(error(Error{Errc::not_found, "no \"x\""}).body, R"({"error":"no \"x\""})");
+}
+
+// Browsers and curl send these characters as they are, although RFC 3986 forbids them.
+TEST(Message, AQueryMayHaveUnescapedPunctuation) {
+  const std::string value = R"(up{job="a|b"}[5m])";
+  EXPECT_EQ(parse_target("/api?query=" + value).value().query.at("query"), value);
+  EXPECT_EQ(parse_url("http://name/api?query=" + value).value().target, "/api?query=" + value);
+}
+
+TEST(Url, TheHostIsReadWhole) {
+  const std::pair<std::string_view, std::string_view> cases[] = {
+      {"http://10.0.0.1.example.com:9090/api", "10.0.0.1.example.com:9090"},
+      {"https://[::1]/api", "[::1]:443"},
+      {"http://under_score/api", "under_score:80"},
+  };
+  for (const auto& [text, address] : cases) {
+    const Url url = parse_url(text).value();
+    EXPECT_EQ(net::to_string(url.at), address);
+    EXPECT_EQ(url.target, "/api");
+  }
 }
 
 TEST(Message, GivenATargetWhenItHasTooManyOrBadParametersThenItIsRefused) {
