@@ -196,8 +196,9 @@ def test_in_local_mode_the_broker_gives_the_lag(stack, tmp_path, version):
         assert (reading["mode"], reading["consumers"]) == ("pop", 1)
         assert (reading["certainty"], reading["lag"], reading["in_flight"]) == ("complete", 3, None)
         at_proxy = gantry.command("lag", "-n", server.remoting, "-t", topic, "-g", group, "-o", "json", check=False)
-        print(at_proxy.stdout, at_proxy.stderr)
-        assert at_proxy.returncode != 0 or json.loads(at_proxy.stdout)["lag"] in (None, reading["lag"])
+        # In both versions, the proxy's routes send remoting clients to its gRPC port.
+        assert (at_proxy.returncode, at_proxy.stdout) == (1, "")
+        assert f"broker-a: the connection with {server.endpoint} was lost" in at_proxy.stderr
 
 
 @pytest.mark.long
