@@ -8,6 +8,7 @@
 #include <map>
 
 #include "base/escape.h"
+#include "base/json_members.h"
 #include "base/words.h"
 
 namespace gantry::cli {
@@ -23,25 +24,21 @@ using ListCells = std::vector<std::string>;
 constexpr std::size_t kNamesShownMax = 3;
 constexpr std::size_t kReasonsShownMax = 10;  // Of each kind. JSON has all of them.
 
-boost::json::value count_or_null(std::optional<std::int64_t> count) {
-  return count ? boost::json::value(*count) : boost::json::value(nullptr);
-}
-
 boost::json::value rounded_or_null(std::optional<double> number) {
   return number ? boost::json::value(std::round(*number * 1'000) / 1'000) : boost::json::value(nullptr);
 }
 
 void add_lag_fields(const Figure& lag, boost::json::object& object) {
-  object["lag"] = count_or_null(lag.exact());
-  object["lag_at_least"] = count_or_null(lag.at_least);
+  object["lag"] = or_null(lag.exact());
+  object["lag_at_least"] = or_null(lag.at_least);
   object["certainty"] = to_string(lag.certainty());
 }
 
 boost::json::object lag_row_json(const char* kind, const LagRow& row, const ListStyle& style) {
   boost::json::object object{{kind, row.name}};
   add_lag_fields(row.lag, object);
-  object["oldest_age_ms"] = count_or_null(row.oldest_age_ms.exact());
-  object["oldest_age_at_least_ms"] = count_or_null(row.oldest_age_ms.at_least);
+  object["oldest_age_ms"] = or_null(row.oldest_age_ms.exact());
+  object["oldest_age_at_least_ms"] = or_null(row.oldest_age_ms.at_least);
   object["never_committed"] = row.never_committed;
   if (style.with_trends) add_trend(row.trend, object);
   object["unknown"] = boost::json::array(row.unknown.begin(), row.unknown.end());
@@ -202,8 +199,8 @@ boost::json::object group_list_json(const GroupList& list, const ListStyle& styl
   boost::json::array groups;
   for (const GroupRow& group : list.groups) {
     boost::json::object object = lag_row_json("group", group, style);
-    object["consumers"] = count_or_null(group.consumers);
-    object["retry"] = count_or_null(group.retry);
+    object["consumers"] = or_null(group.consumers);
+    object["retry"] = or_null(group.retry);
     object["broadcasts"] = group.broadcasts;
     boost::json::array& topics = object["topics"].emplace_array();
     for (const LagRow& topic : group.topics) {

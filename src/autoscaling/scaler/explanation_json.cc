@@ -21,8 +21,6 @@ void add_line(json::array& lines, std::string_view key, std::string_view text) {
   if (!text.empty()) lines.push_back(json::object{{"key", key}, {"text", text}});
 }
 
-json::value count_or_null(std::optional<std::int32_t> count) { return count ? json::value(*count) : json::value(); }
-
 void explain_trigger(json::array& lines, const TriggerRecord& record, std::int64_t now_ms) {
   constexpr std::int64_t kSecondMs = 1'000;
   if (!record.id.empty())
@@ -76,10 +74,10 @@ json::object explain_object(const std::vector<const TriggerRecord*>& triggers, c
   return {{"name", first.name},
           {"namespace", first.namespace_},
           {"target", replicas.target.empty() ? json::value() : json::value(replicas.target)},
-          {"min", count_or_null(replicas.min)},
-          {"max", count_or_null(replicas.max)},
-          {"current", count_or_null(replicas.current)},
-          {"desired", count_or_null(replicas.desired)},
+          {"min", or_null(replicas.min)},
+          {"max", or_null(replicas.max)},
+          {"current", or_null(replicas.current)},
+          {"desired", or_null(replicas.desired)},
           {"observed", first.observed},
           {"polled_ago_ms", now_ms - polled_at_ms},
           {"explanation", std::move(lines)}};
