@@ -40,13 +40,14 @@ class ModeFollower {
   void hold(bool is_held, std::int64_t now_ms) { held_ms_ = is_held ? std::optional(now_ms) : std::nullopt; }
   // Sets the mode for as long as no record states one.
   void assume(bool is_pop) {
-    if (record_.mode == queueing::GroupMode::unset) is_pop_ = is_pop;
+    if (!has_record()) is_pop_ = is_pop;
   }
   void evict(std::int64_t now_ms);
   // Ends a hold or an eviction when it is due. Returns false if the client has kept its queues all the while.
   bool advance(std::int64_t now_ms);
 
   const queueing::ModeRecord& record() const { return record_; }
+  bool has_record() const { return record_.mode != queueing::GroupMode::unset; }
   bool is_pop() const { return is_pop_; }
   bool is_evicted() const { return evicted_ms_.has_value(); }
   queueing::SwitchPhase phase() const;

@@ -33,10 +33,6 @@ bool has_slaves(const Clusters& clusters, const pull_via_pop::PopGate::Target& t
 
 }  // namespace
 
-std::int64_t alarm_clock_ms() {
-  return std::chrono::floor<std::chrono::milliseconds>(net::Alarm::Clock::now().time_since_epoch()).count();
-}
-
 ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, const Clusters& clusters, FilterContext context,
                                Identity identity, pull_via_pop::Settings settings,
                                std::shared_ptr<const pull_via_pop::QueueStarts> starts)
@@ -121,7 +117,7 @@ void ConsumerDriver::reclaim(const wire::MessageQueue& queue, pull_via_pop::Posi
   query_broker_offset(queue, [this, queue, position, done = std::move(done)](wire::Command&& response) mutable {
     const auto offset = parse_number<std::int64_t>(response.fields.get("offset"));
     if (response.code == wire::response_code::kSuccess && offset)
-      consumer_.reclaim(queue, position, *offset, alarm_clock_ms());
+      consumer_.reclaim(queue, position, *offset, net::steady_now_ms());
     done(std::move(response));
   });
 }
@@ -143,19 +139,19 @@ void ConsumerDriver::on_pull(const wire::MessageQueue& queue, wire::PullMessageR
 void ConsumerDriver::serve_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header,
                                 remoting::Reply reply) {
   pulls_.emplace(++last_pull_, std::move(reply));
-  consumer_.on_pull(last_pull_, queue, std::move(header), alarm_clock_ms());
+  consumer_.on_pull(last_pull_, queue, std::move(header), net::steady_now_ms());
   schedule();
 }
 
 void ConsumerDriver::on_commit(const wire::MessageQueue& queue, std::int64_t offset) {
   const pull_via_pop::Position position{offset, offset};
   if (consumer_.can_reclaim(queue, position, net::unix_now_ms())) reclaim(queue, position, [](wire::Command&&) {});
-  consumer_.on_commit(queue, offset, alarm_clock_ms());
+  consumer_.on_commit(queue, offset, net::steady_now_ms());
   schedule();
 }
 
 void ConsumerDriver::on_reset(const wire::MessageQueue& queue, std::int64_t offset) {
-  if (!consumer_.on_reset(queue, offset, alarm_clock_ms()))
+  if (!consumer_.on_reset(queue, offset, net::steady_now_ms()))
     warn(fmt::format("this consumer does not read queue {} of topic {}, so it cannot reset its offset", queue.queue_id,
                      queue.topic));
   schedule();
@@ -166,7 +162,7 @@ void ConsumerDriver::on_refusal(const std::string& reason) {
 }
 
 void ConsumerDriver::stop_delivering() {
-  consumer_.stop_delivering(alarm_clock_ms());
+  consumer_.stop_delivering(net::steady_now_ms());
   schedule();
 }
 
@@ -195,13 +191,13 @@ void ConsumerDriver::schedule() {
 }
 
 void ConsumerDriver::advance() {
-  pull_via_pop::Actions actions = consumer_.advance(alarm_clock_ms());
+  pull_via_pop::Actions actions = consumer_.advance(net::steady_now_ms());
   std::ranges::move(actions.responses, std::back_inserter(unsent_));
   actions.wake_at_ms = std::min(actions.wake_at_ms, send_responses());
   for (auto& pop : actions.pops) send_pop(pop.queue, {std::move(pop.command), pop.queue.broker_name});
   for (auto& wait : actions.notifications) {
     call(std::move(wait.command), wait.queue.broker_name, [this, queue = wait.queue](wire::Command&& response) {
-      consumer_.on_notification_response(queue, response, alarm_clock_ms());
+      consumer_.on_notification_response(queue, response, net::steady_now_ms());
     });
   }
   for (auto& request : actions.lease_requests) {
@@ -209,20 +205,20 @@ void ConsumerDriver::advance() {
     call(std::move(request.command), request.broker, [this, is_batch, id = request.id](wire::Command&& response) {
       if (response.code != wire::response_code::kSuccess && !is_batch)
         warn(fmt::format("cannot acknowledge or renew a message, so it may be delivered again: {}", response.remark));
-      consumer_.on_lease_response(id, response, alarm_clock_ms());
+      consumer_.on_lease_response(id, response, net::steady_now_ms());
     });
   }
   for (auto& request : actions.gate_requests) {
     if (has_slaves(clusters_, request.gate->target())) request.gate->on_slaves_seen();
     call(std::move(request.command), request.gate->target().broker,
          [this, gate = request.gate](wire::Command&& response) {
-           consumer_.on_gate_response(*gate, response, alarm_clock_ms());
+           consumer_.on_gate_response(*gate, response, net::steady_now_ms());
          });
   }
   for (const auto& gate : actions.count_requests) count_queues(gate);
   for (const std::string& warning : actions.warnings)
     spdlog::warn("proxy: group {}: {:?}", identity_.group->name(), warning);
-  if (actions.request_report) report_deadline_ms_ = alarm_clock_ms() + kStatusReportTimeout.count();
+  if (actions.request_report) report_deadline_ms_ = net::steady_now_ms() + kStatusReportTimeout.count();
   actions.wake_at_ms = std::min(actions.wake_at_ms, advance_report());
   if (actions.wake_at_ms != pull_via_pop::kNever)
     alarm_.ring_at(net::Alarm::Clock::time_point(std::chrono::milliseconds(actions.wake_at_ms)));
@@ -230,12 +226,12 @@ void ConsumerDriver::advance() {
 
 void ConsumerDriver::send_pop(const wire::MessageQueue& queue, queueing::TimedPop pop) {
   const bool is_pop = pop.request.code == wire::request_code::kPopMessage;  // A retry queue also reads ahead by pulls.
-  wire::Command request = is_pop ? clocks_.next_attempt(pop, alarm_clock_ms()) : pop.request;
+  wire::Command request = is_pop ? clocks_.next_attempt(pop, net::steady_now_ms()) : pop.request;
   call(std::move(request), queue.broker_name,
        [this, queue, is_pop, pop = std::move(pop)](wire::Command&& response) mutable {
-         if (is_pop && clocks_.on_response(pop, response, alarm_clock_ms()) && !consumer_.is_closed())
+         if (is_pop && clocks_.on_response(pop, response, net::steady_now_ms()) && !consumer_.is_closed())
            return send_pop(queue, std::move(pop));
-         consumer_.on_pop_response(queue, response, alarm_clock_ms());
+         consumer_.on_pop_response(queue, response, net::steady_now_ms());
        });
 }
 
@@ -243,7 +239,7 @@ void ConsumerDriver::send_pop(const wire::MessageQueue& queue, queueing::TimedPo
 std::int64_t ConsumerDriver::send_responses() {
   constexpr std::int64_t kWritableCheckMs = 10;
   for (; !unsent_.empty(); unsent_.pop_front()) {
-    if (!context_.client()->is_writable() && !consumer_.is_closed()) return alarm_clock_ms() + kWritableCheckMs;
+    if (!context_.client()->is_writable() && !consumer_.is_closed()) return net::steady_now_ms() + kWritableCheckMs;
     respond(std::move(unsent_.front()));
   }
   return pull_via_pop::kNever;
@@ -290,7 +286,7 @@ std::int64_t ConsumerDriver::offsets_settled_at_ms() {
 // Sends the waiting status request once the client has all offsets, or lets it time out. Returns when to check again.
 std::int64_t ConsumerDriver::advance_report() {
   if (!report_deadline_ms_) return pull_via_pop::kNever;
-  const std::int64_t now_ms = alarm_clock_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   const std::int64_t settled_at_ms = offsets_settled_at_ms();
   if (const std::int64_t due_ms = std::min(settled_at_ms, *report_deadline_ms_); now_ms < due_ms) return due_ms;
   report_deadline_ms_.reset();
@@ -307,7 +303,7 @@ void ConsumerDriver::request_report() {
                         [weak = weak_from_this(), id = client_id_](const StatusReport& report) {
                           const auto self = weak.lock();
                           if (!self) return;
-                          self->consumer_.on_report(report, alarm_clock_ms());
+                          self->consumer_.on_report(report, net::steady_now_ms());
                           if (id != self->client_id_) self->consumer_.on_client_id();
                           self->schedule();
                         });

@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "net/alarm.h"
+#include "net/clock.h"
 #include "net/log_limit.h"
 #include "proxy/discovery/clusters.h"
 #include "proxy/filters/filter.h"
@@ -17,9 +18,6 @@
 #include "queueing/broker_clocks.h"
 
 namespace gantry::proxy {
-
-// The clock of the converted consumers and their groups.
-std::int64_t alarm_clock_ms();
 
 class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
  public:
@@ -35,7 +33,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void rotate_key(pull_via_pop::Signer same_user) { identity_.signer = std::move(same_user); }
   pull_via_pop::ClientProfile& profile() { return consumer_.profile(); }
   std::optional<std::int64_t> seek_limit(const wire::MessageQueue& queue) const { return consumer_.seek_limit(queue); }
-  queueing::HeldMessages held() const { return consumer_.held(alarm_clock_ms()); }
+  queueing::HeldMessages held() const { return consumer_.held(net::steady_now_ms()); }
 
   // Heartbeats misstate where a new group starts, so the client decides, as it does without the proxy. It gets the
   // broker's QUERY_NOT_FOUND, and its first pull then has the real offset of its choice. Otherwise the response is a
@@ -55,7 +53,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void resume_delivering();
   bool holds_messages() const { return consumer_.holds_messages(); }
   // Whether the client has finished its messages, and has the virtual offsets by which the next proxy recognises it.
-  bool can_move() { return !holds_messages() && alarm_clock_ms() >= offsets_settled_at_ms(); }
+  bool can_move() { return !holds_messages() && net::steady_now_ms() >= offsets_settled_at_ms(); }
   void on_lock(const wire::MessageQueue& queue, bool is_locked) { consumer_.on_lock(queue, is_locked); }
   void close();
   void on_disconnect();

@@ -2,8 +2,6 @@
 // (queueing/mode_record.h). It sees the group's requests before the conversion does. Each connection has its own, which
 // reads the record by itself. With a port per broker, a consumer therefore has several, and each broker's status request
 // reaches the one for its port.
-//
-// It reads when the consumer joins and when a switch asks. Only for a converted group does it also read now and then.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +15,7 @@
 
 #include "net/alarm.h"
 #include "net/log_limit.h"
+#include "proxy/filters/pull_via_pop/record_reader.h"
 #include "proxy/filters/registry.h"
 #include "pull_via_pop/mode_follower.h"
 #include "wire/bodies/heartbeat.h"
@@ -38,14 +37,14 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
 
   bool is_pop() const { return follower_.is_pop(); }
   queueing::SwitchPhase phase() const { return follower_.phase(); }
-  bool is_read() const { return is_read_; }  // A broker has said whether it has a record.
-  bool has_record() const { return follower_.record().mode != queueing::GroupMode::unset; }
+  bool is_read() const { return reader_.is_read(); }  // A broker has said whether it has a record.
+  bool has_record() const { return follower_.has_record(); }
   // Where the stored terms state no order, that of this proxy's flags applies.
   queueing::GroupTerms terms() const;
-  const std::set<std::string>& topics() const { return topics_; }  // Without retry topics.
-  const pull_via_pop::Signer& signer() const { return signer_; }
+  const std::set<std::string>& topics() const { return reader_.topics(); }  // Without retry topics.
+  const pull_via_pop::Signer& signer() const { return reader_.signer(); }
   // Why the proxy cannot sign for this consumer. It then reads no record.
-  const std::optional<std::string>& key_problem() const { return key_problem_; }
+  const std::optional<std::string>& key_problem() const { return reader_.key_problem(); }
 
   void on_heartbeat(const wire::Command& request, const wire::ConsumerData& data);
   void keep_pulling();
@@ -72,17 +71,12 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
     std::int64_t offset = 0;
   };
 
-  static constexpr std::size_t kTopicsMax = 64;  // The brokers of further topics are not asked for the record.
-
-  void note_key(const wire::Command& request);
-  void note_topic(std::string_view topic);
   bool needs_reading(const ActiveRequest& request) const;
   FilterStatus on_pull(ActiveRequest& request);
   bool has_kept_real_offset(const ActiveRequest& pull, std::int64_t offset);
   void evict();
   void on_offset_query(const ActiveRequest& request);
   FilterStatus on_commit(ActiveRequest& request);
-  void note_broker(const ActiveRequest& pull);
   void note_locks(const wire::Command& request);
   void watch_response(ActiveRequest& request, std::string queue, std::int64_t offset);
   void hold(ActiveRequest& request, std::int64_t offset);
@@ -90,37 +84,25 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   void unlock();
 
   void read();
-  static boost::asio::awaitable<void> query_brokers(std::shared_ptr<MemberSwitch> self);
-  void query_mode(const std::string& broker);
-  void query_terms(const std::string& broker, std::int64_t record);
-  void on_record(const std::string& broker, std::int64_t record);
-  void on_query_failed(const std::string& broker, const wire::Command& response);
-  void end_query();
+  void on_reading_ended();
   void release_waiting();
-  void store_declared_order();
-  void spread_record();
   void update();
   void show_changes();
   void set_alarm();
-  void call(wire::Command request, std::optional<std::string> broker, FilterContext::OnResponse on_response,
-            FilterContext::Via via = FilterContext::Via::client);
+  void call(wire::Command request, std::optional<std::string> broker, FilterContext::OnResponse on_response);
 
   const FilterEnvironment environment_;
   const FilterContext context_;
   const std::string group_;
   std::optional<Conversion> conversion_;
-  pull_via_pop::Signer signer_;
-  std::optional<std::string> key_problem_;
-  queueing::GroupTerms stored_terms_, shown_terms_;
   pull_via_pop::ModeFollower follower_;
+  RecordReader reader_;
   pull_via_pop::Deliveries deliveries_;
   pull_via_pop::KeptQueues kept_;
-  std::set<std::string> topics_;
-  std::set<std::string> asked_brokers_;                 // In any reading.
-  std::map<std::string, std::int64_t> stored_records_;  // By broker, from the reading in flight.
 
   bool shown_pop_;  // What the client and the conversion were last told.
   queueing::SwitchPhase shown_phase_ = queueing::SwitchPhase::serving;
+  queueing::GroupTerms shown_terms_;
   std::vector<ActiveRequest> waiting_;  // For the reading in flight.
   std::vector<ActiveRequest> waiting_for_next_;
   std::vector<std::function<void()>> after_reading_, after_next_reading_;
@@ -129,16 +111,9 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   std::uint64_t pulls_ = 0;
   std::string lock_owner_;
   std::set<wire::MessageQueue> locks_;
-  std::size_t writes_ = 0;            // Commits and unlocks in flight.
-  std::size_t queries_ = 0;           // Of the reading in flight.
-  std::int64_t next_reading_ms_ = 0;  // While the group is served, the next request starts it.
-  std::int64_t waits_until_ms_ = 0;   // For the reading in flight.
-  std::int64_t read_ms_ = 0;          // The end of the last reading.
+  std::size_t writes_ = 0;  // Commits and unlocks in flight.
   std::int64_t notified_ms_ = 0;
-  std::optional<std::int64_t> heartbeat_ms_;
-  bool is_read_ = false, was_shown_ = false, was_served_ = false;
-  bool is_denied_ = false;  // The last query that has failed.
-  bool is_stale_ = false;   // The reading in flight may have begun too early.
+  bool was_shown_ = false, was_served_ = false;
   bool is_replaying_ = false;
   bool is_closed_ = false;
   net::LogLimit log_limit_{std::chrono::seconds(30)};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "net/clock.h"
 #include "queueing/topic_names.h"
 #include "wire/codes.h"
 
@@ -39,7 +40,7 @@ FilterStatus PullViaPopFilter::on_group_request(ActiveRequest& request) {
       member->starts->expect_real_offset(queue_key(request));
     // The next POP must wait for the long polls of this consumer too.
     if (pull_via_pop::Group* group = environment_.converted_groups->find(member->group))
-      group->admit_plain_pull(request.topic(), request.broker_name(), alarm_clock_ms());
+      group->admit_plain_pull(request.topic(), request.broker_name(), net::steady_now_ms());
     return FilterStatus::next;
   }
   if ((!has_heartbeat_ && waits_for_identity(request)) || waits_for_admission(*member, request))

@@ -2,6 +2,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/parse_number.h"
+#include "net/clock.h"
 #include "proxy/discovery/topic_brokers.h"
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/pull_via_pop/group_brokers.h"
@@ -61,10 +62,10 @@ std::string PullViaPopFilter::queue_key(const ActiveRequest& request) {
 
 void PullViaPopFilter::watch_offset_query(const Member& member, ActiveRequest& request) {
   const std::string key = queue_key(request);
-  member.starts->on_query(key, alarm_clock_ms());
+  member.starts->on_query(key, net::steady_now_ms());
   if (!member.is_converted()) member.starts->expect_real_offset(key);
   on_response(request, [starts = member.starts, key](wire::Command& response) {
-    if (response.code == rc::kSuccess) starts->on_offset_found(key, alarm_clock_ms());
+    if (response.code == rc::kSuccess) starts->on_offset_found(key, net::steady_now_ms());
     if (response.code == rc::kQueryNotFound) starts->expect_real_offset(key);
   });
 }
@@ -88,8 +89,8 @@ FilterStatus PullViaPopFilter::on_queue_request(ActiveRequest& request) {
 
 FilterStatus PullViaPopFilter::on_plain_request(Member& member, ActiveRequest& request) {
   if (!is_pull(request.command)) return FilterStatus::next;
-  member.starts->on_real_pull(queue_key(request), offset_of(request.command), alarm_clock_ms());
-  if (shared(member)->admit_plain_pull(request.topic(), request.broker_name(), alarm_clock_ms()))
+  member.starts->on_real_pull(queue_key(request), offset_of(request.command), net::steady_now_ms());
+  if (shared(member)->admit_plain_pull(request.topic(), request.broker_name(), net::steady_now_ms()))
     return FilterStatus::next;
   ActiveRequest taken = context_.take(request);
   refuse(member, taken, rc::kIllegalOperation,
@@ -157,7 +158,7 @@ void PullViaPopFilter::serve_real_offset(Member& member, const wire::MessageQueu
   // The Go client commits the -1 that stands for QUERY_NOT_FOUND.
   if (!is_pull && offset < 0) return request.reply.send(rc::kSuccess);
   const std::string key = queue_key(request);
-  const auto start = is_pull ? member.starts->on_real_pull(key, offset, alarm_clock_ms()) : std::nullopt;
+  const auto start = is_pull ? member.starts->on_real_pull(key, offset, net::steady_now_ms()) : std::nullopt;
   if (start || (is_pull && (member.can_adopt || member.driver->profile().is_push))) {
     const bool is_lite = is_java_lite_pull(request.command);
     on_response(request, [starts = member.starts, key, is_lite](wire::Command& response) {

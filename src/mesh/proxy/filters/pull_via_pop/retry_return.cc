@@ -6,7 +6,8 @@
 
 #include "base/parse_number.h"
 #include "base/shell_word.h"
-#include "proxy/filters/pull_via_pop/consumer_driver.h"
+#include "net/clock.h"
+#include "pull_via_pop/consumer.h"
 #include "pull_via_pop/returned_retries.h"
 #include "queueing/member_id.h"
 #include "wire/codes.h"
@@ -33,7 +34,7 @@ bool RetryReturn::take_turn(std::string_view topic, std::string_view broker, std
 
 void RetryReturn::check(const ActiveRequest& request, const std::string& broker) {
   const std::string topic(request.topic());
-  const std::int64_t now_ms = alarm_clock_ms();
+  const std::int64_t now_ms = net::steady_now_ms();
   for (const std::string& name : {wire::pop_retry_topic_v1(topic, group_), wire::pop_retry_topic_v2(topic, group_)}) {
     const wire::MessageQueue queue{broker, 0, name};
     if (sources_.size() >= pull_via_pop::Consumer::kQueuesMax && !sources_.contains(queue)) return;
@@ -145,7 +146,8 @@ void RetryReturn::end(Entry& entry, const wire::Command& response) {
                                    status::kQueryNotFound, status::kTopicNotExist}) {
     if (response.code == usual) return;
   }
-  if (response.code == status::kNoPermission) entry.second.next_check_ms = alarm_clock_ms() + kDeniedLeftoverCheckMs;
+  if (response.code == status::kNoPermission)
+    entry.second.next_check_ms = net::steady_now_ms() + kDeniedLeftoverCheckMs;
   give_up(entry, response.remark);
 }
 
