@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "wire/bodies/topic.h"
 
 namespace gantry::routing {
@@ -12,9 +10,7 @@ namespace {
 std::map<std::string, std::int32_t> writable_queues_of(const wire::TopicRouteData& route) {
   std::map<std::string, std::int32_t> writable;
   for (const wire::QueueData& queues : route.queue_datas) {
-    const auto broker = std::ranges::find(route.broker_datas, queues.broker_name, &wire::BrokerData::broker_name);
-    const bool has_master = broker != route.broker_datas.end() && broker->broker_addrs.contains(0);
-    if (has_master && (queues.perm & wire::perm::kWrite) != 0 && queues.write_queue_nums > 0)
+    if ((queues.perm & wire::perm::kWrite) != 0 && queues.write_queue_nums > 0)
       writable.emplace(queues.broker_name, queues.write_queue_nums);
   }
   return writable;

@@ -64,16 +64,19 @@ TopicRoute route_of(const wire::TopicRouteData& data) {
   TopicRoute route;
   for (const wire::QueueData& queues : data.queue_datas) {
     const auto broker = std::ranges::find(data.broker_datas, queues.broker_name, &wire::BrokerData::broker_name);
-    if (broker == data.broker_datas.end() || !broker->broker_addrs.contains(0)) continue;
+    if (broker == data.broker_datas.end()) continue;
     const auto count = [&](std::int32_t permission, std::int32_t number) {
       return (queues.perm & permission) == 0 ? 0 : std::clamp(number, 0, kQueuesPerBrokerMax);
     };
-    route.brokers.push_back({queues.broker_name, count(wire::perm::kRead, queues.read_queue_nums),
-                             count(wire::perm::kWrite, queues.write_queue_nums)});
+    const BrokerQueues counted{queues.broker_name, count(wire::perm::kRead, queues.read_queue_nums),
+                               count(wire::perm::kWrite, queues.write_queue_nums)};
+    if (broker->broker_addrs.contains(0)) route.brokers.push_back(counted);
+    route.fifo_brokers.push_back(counted);
   }
   std::ranges::sort(route.brokers, {}, &BrokerQueues::name);
-  route.fifo_brokers = parse_order_configuration(data.order_topic_conf.value_or(""));
-  if (route.fifo_brokers.empty()) route.fifo_brokers = route.brokers;
+  std::ranges::sort(route.fifo_brokers, {}, &BrokerQueues::name);
+  if (auto fixed = parse_order_configuration(data.order_topic_conf.value_or("")); !fixed.empty())
+    route.fifo_brokers = std::move(fixed);
   return route;
 }
 

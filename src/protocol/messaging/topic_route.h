@@ -24,7 +24,7 @@ struct BrokerQueues {
 
 struct TopicRoute {
   std::vector<BrokerQueues> brokers;       // Masters, by name.
-  std::vector<BrokerQueues> fifo_brokers;  // The same, unless the name server fixes the queues of an ordered topic.
+  std::vector<BrokerQueues> fifo_brokers;  // Also those without a master, unless an order configuration fixes them.
   v2::MessageType type = v2::MESSAGE_TYPE_UNSPECIFIED;  // See accepts().
   bool exists = true;                                   // Otherwise the first send creates it.
   bool is_embedded = false;                             // Its broker is Gantry's, which needs no type for lite topics.

@@ -125,6 +125,22 @@ def test_fifo_keys_of_the_absent_broker_fail_and_the_others_stay(cluster, keeps_
     assert queues_of_keys(cluster, endpoint) == before
 
 
+def test_a_new_proxy_keeps_fifo_keys_at_a_broker_without_master_until_it_is_read_only(cleanup, tmp_path):
+    """Like a proxy in a long outage, it does not remember the broker's queues."""
+    cluster, endpoint = Cluster(cleanup, tmp_path, uses_xds=False), ports.free_address()
+    cluster.proxy("--grpc-listen", endpoint)
+    before = queues_of_keys(cluster, endpoint)
+
+    cluster.stop("a", keeps_slave=True)
+    endpoint = ports.free_address()
+    proxy = cluster.proxy("--grpc-listen", endpoint)
+    assert queues_of_keys(cluster, endpoint) == [queue if queue[0] == "b" else None for queue in before]
+
+    cluster.names.read_only.add("a")
+    wait_until(lambda: [it["perm"] for it in json.loads(proxy.lookup("orders").body)["queueDatas"]] != [6, 6])
+    assert {broker for broker, _ in queues_of_keys(cluster, endpoint)} == {"b"}
+
+
 @pytest.mark.parametrize("change", ["read-only", "topic deleted"])
 def test_fifo_keys_leave_a_running_broker_that_no_longer_takes_the_topic(cluster, change):
     endpoint = ports.free_address()

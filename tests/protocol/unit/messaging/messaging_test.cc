@@ -73,15 +73,16 @@ TEST(QueueChoice, TurnsAlternateBetweenBrokersAndAvoidAFailedOne) {
   EXPECT_EQ(turns(route_with({{"a", 2, 2}, {"b", 1, 0}}), "a"), "a0a1a0a1");
 }
 
-TEST(TopicRoute, AnOrderedTopicKeepsTheQueuesOfABrokerWithoutMaster) {
+TEST(TopicRoute, MessageGroupsKeepTheQueuesOfABrokerWithoutMaster) {
   wire::TopicRouteData data;
   data.broker_datas = {{.broker_addrs = {{0, "a:1"}}, .broker_name = "a"},
                        {.broker_addrs = {{1, "b:1"}}, .broker_name = "b"}};
   data.queue_datas = {{"a", 6, 4, 0, 4}, {"b", 6, 4, 0, 4}};
-  EXPECT_EQ(route_of(data).fifo_brokers.size(), 1);
-  data.order_topic_conf = "b:4;a:4";
   EXPECT_EQ(route_of(data).brokers.size(), 1);
   EXPECT_EQ(route_of(data).fifo_brokers.size(), 2);
+  data.order_topic_conf = "b:4;c:4;a:4";
+  EXPECT_EQ(route_of(data).brokers.size(), 1);
+  EXPECT_EQ(route_of(data).fifo_brokers.size(), 3);
 }
 
 TEST(TopicRoute, ATopicCountsAsDeletedOnlyWhileAllItsBrokersAreUp) {
