@@ -3,10 +3,12 @@
 import json
 import os
 import pathlib
+from collections.abc import Sequence
 
 from support import codes, gantry, ports, replicas, wire
 from support.waiting import eventually
 
+from . import workload
 from .controllers import Controllers
 from .network import Broker
 
@@ -40,8 +42,9 @@ class Cluster:
         self.controllers.leader()
         self.brokers = [self._start_broker(directory / f"broker-{number}") for number in range(3)]
         for broker in self.brokers:
-            self._create_users(broker.up())
+            self._create_users(broker.up().address)
         self.wait_until_in_sync()
+        self.second_broker = None
 
     def _call(self, address, code, fields=None, body=None):
         texts = _texts(fields or {})
@@ -55,11 +58,25 @@ class Cluster:
         servers = self._nearby_namesrv, self.controllers.endpoints
         return self._own(Broker(self._network, directory, *servers, *settings, env=self._java))
 
-    def _create_users(self, broker):
+    def add_second_broker(self, queues_by_topic: dict[str, int], groups: Sequence[workload.Group]) -> None:
+        """It has no replicas. Both it and the replica set get these topics and groups."""
+        host, port = self._network.host, ports.free(4) + 2
+        settings = "brokerName=broker-b", f"brokerIP1={host}", f"bindAddress={host}", "autoCreateTopicEnable=false"
+        settings += *DEFAULTS, *self._security.broker_settings
+        arguments = "broker", self._directory / "broker-b", port, self._nearby_namesrv, *settings
+        self.second_broker = self._own(replicas.Server(*arguments, env=self._java, ready="The broker[")).up()
+        self._create_users(f"{host}:{port}")
+        for address in (self.master().address, f"{host}:{port}"):
+            self.create_topics(queues_by_topic, address)
+            self.create_groups(groups, address)
+        for topic in queues_by_topic:
+            self.wait_for_route(topic, brokers=2)
+
+    def _create_users(self, address):
         for name, user in self._security.users.items():
-            self._call(broker.address, codes.AUTH_CREATE_USER, {"username": name}, user)
+            self._call(address, codes.AUTH_CREATE_USER, {"username": name}, user)
             if (policy := self._security.policy(name))["policies"]:
-                self._call(broker.address, codes.AUTH_CREATE_ACL, {"subject": policy["subject"]}, policy)
+                self._call(address, codes.AUTH_CREATE_ACL, {"subject": policy["subject"]}, policy)
 
     def update_user(self, name):
         for broker in self.brokers:
@@ -116,22 +133,24 @@ class Cluster:
         fields = {"clusterName": replicas.CLUSTER, "brokerName": replicas.SET, "brokerId": broker_id}
         self._call(leader, codes.CONTROLLER_ELECT_MASTER, fields | {"designateElect": "true"})
 
-    def create_topics(self, queues_by_topic):
-        master = self.master().address
+    def create_topics(self, queues_by_topic, master=None):
+        master = master or self.master().address
         for topic, queues in queues_by_topic.items():
             fields = {"topic": topic, "readQueueNums": queues, "writeQueueNums": queues, "perm": 6, "order": "false"}
             fields |= {"defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG"}
+            if topic == workload.FIFO_TOPIC:
+                fields["attributes"] = "+message.type=FIFO"
             self._call(master, codes.UPDATE_AND_CREATE_TOPIC, fields)
         for topic in queues_by_topic:
             self.wait_for_route(topic)
 
-    def wait_for_route(self, topic):
-        fields = {"topic": topic}
-        eventually(lambda: wire.call(self.namesrv, codes.GET_ROUTEINFO_BY_TOPIC, fields).code == 0, f"route of {topic}")
+    def wait_for_route(self, topic, brokers=1):
+        lookup = self.namesrv, codes.GET_ROUTEINFO_BY_TOPIC, {"topic": topic}
+        eventually(lambda: wire.call(*lookup).body.count(b"brokerAddrs") >= brokers, f"route of {topic}")
 
-    def create_groups(self, groups):
+    def create_groups(self, groups, master=None):
         """They have the topics for retries and dead letters, like groups that have run for a while."""
-        master = self.master().address
+        master = master or self.master().address
         for group in groups:
             settings = {"groupName": group.name, "consumeMessageOrderly": group.client == "fifo"}
             self._call(master, codes.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, body=settings)
@@ -139,7 +158,7 @@ class Cluster:
                 mode = {"topic": group.topic, "consumerGroup": group.name, "mode": "POP"}
                 self._call(master, codes.SET_MESSAGE_REQUEST_MODE, body=mode)
         pushed = [group for group in groups if group.client in ("push", "orderly")]
-        self.create_topics({f"%{kind}%{group.name}": 1 for group in pushed for kind in ("RETRY", "DLQ")})
+        self.create_topics({f"%{kind}%{group.name}": 1 for group in pushed for kind in ("RETRY", "DLQ")}, master)
 
     def reset_offsets(self, group, to_ms):
         fields = {"group": group.name, "topic": group.topic, "timestamp": to_ms, "isForce": "true", "queueId": -1}

@@ -9,9 +9,13 @@ import dataclasses
 import signal
 import time
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from . import promises, security, workload
 from .promises import Cost
+
+if TYPE_CHECKING:
+    from .system import System
 
 CONSUMERS = tuple(workload.PODS)
 MESHED = ("meshed", "go")
@@ -20,6 +24,7 @@ POD_FREEZE_S = 60
 SERVER_FREEZE_S = 15
 SLOW_HANDLER_S = 120
 MACHINE_LOST_S = 50
+BROKER_ABSENT_S = 35  # Every client refreshes its routes meanwhile.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -258,6 +263,38 @@ def unfit_group(system, kind):
     return promises.members_change(groups)
 
 
+@event(10, weight=0)
+def other_namespace(system: "System") -> None:
+    """A gRPC consumer starts in another namespace under a running group's name, and must take none of its messages."""
+    (namesake,) = (group for group in system.groups if group.name == "grpc")
+    pod = system.pods[namesake.deployment][0]
+    system.consume(pod, dataclasses.replace(namesake, name="staging"), namespace="staging", client_group=namesake.name)
+    pod.wait_for_commands()
+
+
+def _occupy_keys(system: "System", topic: str) -> None:
+    """The next messages of each key must wait for a slow handler."""
+    for _ in range(workload.KEYS[topic]):
+        system.send(topic, work_ms=workload.SLOW_MS)
+
+
+@event(30, weight=0)
+def unordered_group(system: "System") -> dict[str, Cost]:
+    """A new group reads the FIFO topic, and nobody has made it ordered. It must get its messages in order, or none."""
+    group = workload.Group("unordered", "direct", "grpc", workload.FIFO_TOPIC)
+    for pod in system.pods[group.deployment]:
+        system.consume(pod, group)
+        pod.wait_for_commands()
+    time.sleep(10)
+    joined_at = time.time()
+    _occupy_keys(system, group.topic)
+    time.sleep(10)
+    if system.ledger.calls[group.name]:
+        system.ledger.add("group", at=joined_at, **dataclasses.asdict(group) | {"client": "fifo"})
+    # The ordered group's keys share queues, so their slow handlers run in turn.
+    return {"keyed-fifo": Cost(workload.KEYS[group.topic] * workload.SLOW_MS / 1000)}
+
+
 # Brokers and name servers
 
 
@@ -336,6 +373,32 @@ def lose_machine(system, role):
     time.sleep(MACHINE_LOST_S)
     cluster.start_on_new_machine(broker)
     return _recovered(system, promises.FAILOVER_S if is_master else promises.SLAVE_REMOVAL_S, is_master)
+
+
+@event(30, weight=0)
+def add_broker(system: "System") -> dict[str, Cost]:
+    system.cluster.add_second_broker(dict.fromkeys(workload.KEYS, workload.KEYED_QUEUES), workload.KEYED_GROUPS)
+    for group in workload.KEYED_GROUPS:
+        system.add_group(group)
+    time.sleep(promises.REBALANCE_S)
+    system.start_keyed_traffic()
+    # The new producer is as cold as the others are at the start of a run.
+    return promises.members_change(workload.KEYED_GROUPS) | {workload.KEYED: Cost(promises.HEARTBEAT_S)}
+
+
+@event(BROKER_ABSENT_S + 30, weight=0)
+def restart_broker(system: "System") -> dict[str, Cost]:
+    """The second broker stops while every key has a backlog. Sends may fail, but no key may lose its order."""
+    for topic in workload.KEYS:
+        _occupy_keys(system, topic)
+    stopped_at = time.time()
+    time.sleep(2)
+    system.cluster.second_broker.terminate(60)
+    time.sleep(BROKER_ABSENT_S)
+    system.cluster.second_broker.start().up()
+    outage_s = time.time() - stopped_at
+    costs = promises.broker_outage(workload.KEYED_GROUPS, outage_s, changes_master=True)
+    return {workload.KEYED: costs[workload.SHOP]} | {it.name: costs[it.name] for it in workload.KEYED_GROUPS}
 
 
 @event(30, weight=1)

@@ -29,6 +29,7 @@ SCENARIOS = REGRESSIONS | {
         "unfit-group:two-addresses,unfit-group:colliding,mix-flags:go,mix-flags:meshed,wait:40,freeze-proxy:meshed,"
         "kill-proxy:meshed,wait:10",
     ),
+    "absent-broker": ("none", "other-namespace,add-broker,wait:10,unordered-group,wait:20,restart-broker,wait:40"),
     "lost-machine": ("none", "lose-machine:slave,wait:10"),
     "rotated-keys": ("secured,distant", "rotate-keys"),
     "slow-handler": ("secured,distant", "slow-handler"),
@@ -75,6 +76,9 @@ def choose(seed="", scenario="", roles="", events="", conditions="", without_gan
     steps = parse_steps(events) if events else draw_steps(seed, roles) + draw_long_steps(seed, conditions)
     if "rotate-keys" in steps and "secured" not in conditions:
         raise ValueError("EVENTS: rotate-keys needs CONDITIONS=secured")
+    for index, step in enumerate(steps):
+        if step in ("restart-broker", "unordered-group") and "add-broker" not in steps[:index]:
+            raise ValueError(f"EVENTS: {step} needs an earlier add-broker")
     is_without = without_gantry not in ("", "0")
     name = "-".join(filter(None, (scenario, seed, "without-gantry" * is_without)))
     return Run(name, seed, roles, conditions, steps, is_without)

@@ -41,7 +41,7 @@ class System:
         self.roles, self.ledger = roles, ledger
         self._seed, self._directory, self._stack = seed, directory, stack
         self._pod_numbers = itertools.count()
-        self._streams = {topic: self._messages(topic) for topic in workload.QUEUES}
+        self._streams = {topic: self._messages(topic) for topic in (*workload.QUEUES, *workload.KEYS)}
         self._sending = threading.Lock()
         self.random = random.Random(f"{seed} targets")
         self.groups, self.queues = list(workload.GROUPS), dict(workload.QUEUES)
@@ -114,20 +114,23 @@ class System:
             )
         pod = Pod(name, self._directory, self._stack, self.ledger, self.security, proxy)
         for group in self.groups_of(deployment):
-            self._consume(pod, group)
+            self.consume(pod, group)
         return pod
 
-    def _consume(self, pod, group):
+    def _grpc_address(self, pod: Pod) -> str:
+        return pod.proxy.grpc if pod.proxy else self._apache_grpc
+
+    def consume(self, pod, group, **options):
         namesrv = pod.proxy.address if pod.proxy and group.deployment != "direct" else self.cluster.namesrv
         if pod.proxy and group.lists_name_server:
             namesrv += f";{self.cluster.namesrv}"
-        addresses = {"namesrv": namesrv, "grpc": pod.proxy.grpc if pod.proxy else self._apache_grpc}
-        pod.command("consume", group=group.name, client=group.client, topic=group.topic, tag=group.tag, **addresses)
+        options |= {"namesrv": namesrv, "grpc": self._grpc_address(pod)}
+        pod.command("consume", group=group.name, client=group.client, topic=group.topic, tag=group.tag, **options)
 
     def add_group(self, group):
         self.groups = [*self.groups, group]
         for pod in self.pods[group.deployment]:
-            self._consume(pod, group)
+            self.consume(pod, group)
             pod.wait_for_commands()
         # A new group starts at the end of each queue, which it looks up just after its start.
         self.ledger.add("group", at=time.time() + 2, **dataclasses.asdict(group))
@@ -138,6 +141,14 @@ class System:
         pod.command("produce", producer=workload.PROMPT, namesrv=self.cluster.namesrv, route_interval_ms=200)
         pod.wait_for_commands()
         return pod
+
+    def start_keyed_traffic(self) -> None:
+        (pod,) = self.pods["shop"]
+        namesrv = pod.proxy.address if pod.proxy else self.cluster.namesrv
+        pod.command("produce", producer=workload.KEYED, namesrv=namesrv, grpc=self._grpc_address(pod))
+        pod.wait_for_commands()
+        for topic in workload.KEYS:
+            self._traffic.append(self._every(workload.KEYED_INTERVAL_S, functools.partial(self.send, topic)))
 
     def _messages(self, topic):
         choices = random.Random(f"{self._seed} {topic}")

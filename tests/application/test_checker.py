@@ -247,7 +247,8 @@ def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
         for index, (name, _, target) in enumerate(step.partition(":") for step in steps):
             drawn.add(name)
             assert not EVENTS[name].rollback or f"{EVENTS[name].rollback}:{target}" in steps[index:]
-    assert drawn == set(EVENTS) - {"stop-failures", "mix-flags", "unfit-group"}  # Only scenarios have these.
+    of_scenarios = {"stop-failures", "mix-flags", "unfit-group", "other-namespace", "unordered-group"}
+    assert drawn == set(EVENTS) - of_scenarios - {"add-broker", "restart-broker"}
 
 
 @pytest.mark.parametrize(
@@ -265,6 +266,7 @@ def test_a_mistyped_event_is_refused(text, advice):
         ({"scenario": "master"}, "one of consumers"),
         ({"conditions": "secure"}, "some of secured"),
         ({"events": "rotate-keys"}, "needs CONDITIONS=secured"),
+        ({"events": "restart-broker,add-broker"}, "needs an earlier add-broker"),
     ],
 )
 def test_a_mistyped_variable_is_refused(variables, advice):

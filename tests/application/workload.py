@@ -6,7 +6,8 @@ QUEUES = {"orders": 8, "accounts": 4, "payments": 1, "renders": 4, "notices": 4,
 INTERVALS_S = {"orders": 0.25, "accounts": 0.5, "payments": 1.5, "renders": 1, "notices": 2, "pings": 0.2}
 # The second one refreshes its routes promptly, so its pauses are the broker's and not the client's.
 SHOP, PROMPT = "shop", "prompt"
-PRODUCERS = (SHOP, PROMPT)
+KEYED = "keyed"  # It sends only once the cluster has a second broker.
+PRODUCERS = (SHOP, PROMPT, KEYED)
 SLOW_MS = 5000
 
 
@@ -70,6 +71,16 @@ UNFIT_GROUPS = {
 }
 NAMESAKE = Group("pay_renders", "direct", "push", "pings")
 
+# The event `add-broker` creates these topics on both brokers, and starts their groups. Each key of `shipments` has a
+# queue of its own. Those of the FIFO topic are gRPC's message groups, whose queues the proxy chooses.
+FIFO_TOPIC = "parcels"
+KEYS = {"shipments": 4, FIFO_TOPIC: 8}
+KEYED_QUEUES, KEYED_INTERVAL_S = 2, 0.25
+KEYED_GROUPS = (
+    Group("keyed-orderly", "meshed", "orderly", "shipments"),
+    Group("keyed-fifo", "direct", "fifo", FIFO_TOPIC),
+)
+
 # The last four are transactions. An open one stays undecided at every check.
 ORDER_STYLES = {"plain": 70, "level": 6, "timer": 6, "commit": 9, "commit-at-check": 3, "rollback": 3, "open": 3}
 
@@ -98,4 +109,7 @@ def draw_message(random, topic, number):
             message |= {"work_ms": SLOW_MS, "fails": _pick(random, {"never": 3, "once": 1})}
         case "pings":
             message["producer"] = PROMPT
+        case "shipments" | "parcels":
+            message |= {"producer": KEYED, "style": "fifo" if topic == FIFO_TOPIC else "pinned"}
+            message["shard"] = number % KEYS[topic]
     return message

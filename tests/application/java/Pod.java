@@ -17,6 +17,7 @@ import java.util.zip.CRC32;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
+import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
@@ -122,12 +123,25 @@ public final class Pod {
         return sum.getValue();
     }
 
+    private static ClientConfiguration grpcSettings(Map<String, String> command) {
+        var settings = ClientConfiguration.newBuilder().setEndpoints(command.get("grpc"))
+            .setNamespace(command.getOrDefault("namespace", "")).enableSsl(Boolean.getBoolean("tls.enable"));
+        if (ACCESS_KEY != null) {
+            settings.setCredentialProvider(new StaticSessionCredentialsProvider(ACCESS_KEY, SECRET_KEY));
+        }
+        return settings.build();
+    }
+
     private static final class Producer implements TransactionListener {
         private static final int LEVEL_OF_5_S = 2;
         private final TransactionMQProducer client;
         private final Map<String, ExecutorService> threadOfTopic = new HashMap<>();
+        private final org.apache.rocketmq.client.apis.producer.Producer grpcClient;
+        private List<MessageQueue> pinnedQueues;
 
         Producer(Map<String, String> command) throws Exception {
+            grpcClient = !command.containsKey("grpc") ? null : ClientServiceProvider.loadService().newProducerBuilder()
+                .setClientConfiguration(grpcSettings(command)).build();
             client = new TransactionMQProducer(command.get("producer"), SIGNER);
             client.setNamesrvAddr(command.get("namesrv"));
             client.setTransactionListener(this);
@@ -154,10 +168,18 @@ public final class Pod {
             log("send", fields + "digest=" + digest(message.getTags(), message.getProperties(), ByteBuffer.wrap(body)));
             String error;
             try {
+                if (command.get("style").equals("fifo")) {
+                    sendFifo(message, command.get("shard"));
+                    log("acknowledged", "key=" + message.getKeys() + " queue=" + command.get("shard"));
+                    return;
+                }
                 SendResult result = send(message, command);
                 if (result.getSendStatus() == SendStatus.SEND_OK) {
-                    log("acknowledged", "key=" + message.getKeys() + " queue=" + result.getMessageQueue().getQueueId()
-                        + " offset=" + result.getQueueOffset());
+                    // Two brokers have equal queue IDs, so the key stands for a pinned message's queue.
+                    boolean isPinned = command.get("style").equals("pinned");
+                    Object queue = isPinned ? command.get("shard") : result.getMessageQueue().getQueueId();
+                    log("acknowledged",
+                        "key=" + message.getKeys() + " queue=" + queue + " offset=" + result.getQueueOffset());
                     return;
                 }
                 error = result.getSendStatus().toString();
@@ -167,6 +189,16 @@ public final class Pod {
             log("rejected", "key=" + message.getKeys() + " error=" + error.split("\n")[0].replaceAll("\\s", "_"));
         }
 
+        private void sendFifo(Message message, String shard) throws ClientException {
+            var builder = ClientServiceProvider.loadService().newMessageBuilder().setTopic(message.getTopic())
+                .setTag(message.getTags()).setKeys(message.getKeys()).setBody(message.getBody())
+                .setMessageGroup("key-" + shard);
+            for (String property : List.of("fails", "work_ms")) {
+                builder.addProperty(property, message.getUserProperty(property));
+            }
+            grpcClient.send(builder.build());
+        }
+
         private SendResult send(Message message, Map<String, String> command) throws Exception {
             switch (command.get("style")) {
                 case "plain":
@@ -174,6 +206,11 @@ public final class Pod {
                 case "ordered":
                     int shard = Integer.parseInt(command.get("shard"));
                     return client.send(message, (queues, unused, none) -> queues.get(shard % queues.size()), null);
+                case "pinned": // Unlike a selector, it keeps its queue while that is missing from the route.
+                    if (pinnedQueues == null) {
+                        pinnedQueues = client.fetchPublishMessageQueues(message.getTopic());
+                    }
+                    return client.send(message, pinnedQueues.get(Integer.parseInt(command.get("shard"))));
                 case "level":
                     message.setDelayTimeLevel(LEVEL_OF_5_S);
                     return client.send(message);
@@ -227,7 +264,7 @@ public final class Pod {
                     return startPolling();
                 case "grpc":
                 case "fifo":
-                    return startGrpc();
+                    return options.containsKey("namespace") ? startGrpcUnlessRejected() : startGrpc();
                 default:
                     return startPush();
             }
@@ -256,14 +293,23 @@ public final class Pod {
             return consumer::shutdown;
         }
 
-        private AutoCloseable startGrpc() throws Exception {
-            var settings = ClientConfiguration.newBuilder().setEndpoints(options.get("grpc"))
-                .enableSsl(Boolean.getBoolean("tls.enable"));
-            if (ACCESS_KEY != null) {
-                settings.setCredentialProvider(new StaticSessionCredentialsProvider(ACCESS_KEY, SECRET_KEY));
+        private AutoCloseable startGrpcUnlessRejected() throws Exception {
+            try {
+                return startGrpc();
+            } catch (IllegalStateException failure) {
+                for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+                    if (String.valueOf(cause.getMessage()).contains("--grpc-namespaces")) {
+                        return () -> { };
+                    }
+                }
+                throw failure;
             }
-            return ClientServiceProvider.loadService().newPushConsumerBuilder().setClientConfiguration(settings.build())
-                .setConsumerGroup(group)
+        }
+
+        private AutoCloseable startGrpc() throws Exception {
+            return ClientServiceProvider.loadService().newPushConsumerBuilder()
+                .setClientConfiguration(grpcSettings(options))
+                .setConsumerGroup(options.getOrDefault("client_group", group))
                 .setSubscriptionExpressions(Map.of(options.get("topic"), new FilterExpression(options.get("tag"))))
                 .setMessageListener(message -> {
                     long digest = digest(message.getTag().orElse(""), message.getProperties(), message.getBody());
