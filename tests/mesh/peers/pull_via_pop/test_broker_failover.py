@@ -11,13 +11,15 @@ from support import gantry
 from support.replica_pair import ReplicaPair
 
 ROCKSDB = "popConsumerKVServiceInit=true", "popConsumerKVServiceEnable=true"
+# By default, a new slave can be silent for 5 s. The first sends would time out, and their retries be stored too.
+PROMPT_SLAVE = "haSendHeartbeatInterval=200"
 WARNING = "a failover can lose the messages in progress"
 
 
 @pytest.fixture
 def new_pair(binary, peer, tmp_path):
     with contextlib.ExitStack() as stack:
-        yield lambda *settings: ReplicaPair(stack, tmp_path, *settings)
+        yield lambda *settings: ReplicaPair(stack, tmp_path, PROMPT_SLAVE, *settings)
 
 
 def doctor(group, *options):

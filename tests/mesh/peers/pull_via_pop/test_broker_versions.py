@@ -57,7 +57,8 @@ def test_the_messages_of_a_killed_consumer_go_to_another(new_group, apache):
 
 
 def test_a_group_on_rocketmq_5_0_keeps_pulling(new_group, tmp_path):
-    with servers.java_running(None, tmp_path / "broker", version="5.0.0") as server:
+    patient = "brokerFastFailureEnable=false"  # A cold broker would reject sends that have waited for 200 ms.
+    with servers.java_running(None, tmp_path / "broker", patient, version="5.0.0") as server:
         group = new_group(server)
         proxy = group.proxy()
         group.start("go", proxy.address, start="first")
