@@ -41,9 +41,14 @@ void DeliveryTally::worker_line(const std::string& group, std::string_view line)
   if (line.contains("\"status\":\"RECONSUME_LATER\"")) return;  // not handled: it comes again
   Group& reader = open(group);
   Fate& fate = reader.fates[static_cast<std::size_t>(number)];
+  const bool is_success = !line.contains("\"status\":\"ACK_UNKNOWN\"");
+  if (!is_success && fate.successes > 0) {
+    --fate.successes;
+    return;
+  }
   if (fate.seen) ++reader.duplicated;
   reader.speaks = fate.seen = true;
-  if (!line.contains("\"status\":\"ACK_UNKNOWN\"")) fate.acknowledged = true;
+  if (is_success) ++fate.successes;
 }
 
 void DeliveryTally::out_of_sight(const std::string& group) {
@@ -60,7 +65,7 @@ Deliveries DeliveryTally::deliveries() const {
     found.duplicated += reader.duplicated;
     for (std::size_t i = 0; i < messages_.size(); ++i) {
       const Fate& fate = reader.fates[i];
-      if (!messages_[i].sent || fate.acknowledged) continue;
+      if (!messages_[i].sent || fate.successes > 0) continue;
       ++(fate.seen ? found.unacknowledged : fate.out_of_sight ? found.out_of_sight : found.lost);
     }
   }

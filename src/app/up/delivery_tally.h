@@ -1,6 +1,6 @@
 // What became of each message of a burst, for each group that consumes it: the generator gives every message a key with
-// its number, workers print a JSON line with that key after the acknowledgement (or, with the status ACK_UNKNOWN, when
-// none is to be expected), and the difference is what was lost or delivered twice. Lost is only what no worker can have
+// its number, workers print a JSON line with that key, and the difference is what was lost or delivered twice. A line
+// with the status ACK_UNKNOWN takes back an earlier one, or stands in its place. Lost is only what no worker can have
 // handled: a worker that is killed takes with it what it had handled and not yet printed.
 #pragma once
 
@@ -45,8 +45,8 @@ class DeliveryTally {
   };
   struct Fate {
     bool seen = false;
-    bool acknowledged = false;
     bool out_of_sight = false;
+    std::uint16_t successes = 0;  // Lines that no ACK_UNKNOWN has taken back.
   };
   struct Group {
     bool speaks = false;  // its workers print what they handle

@@ -73,8 +73,12 @@ TEST_F(ClientFaults, GivenAcknowledgementsThatAreRefusedThenConsumeSaysWhyAndFai
     EXPECT_THAT(ended.err, AllOf(HasSubstr("3 of 3 messages were handled without a known acknowledgement"),
                                  HasSubstr("refused by the test"), HasSubstr("gantry doctor")))
         << mode;
-    ASSERT_EQ(ended.lines().size(), 3U) << mode << ended.out;
-    for (const auto& line : ended.lines()) EXPECT_EQ(line.at("status"), "ACK_UNKNOWN") << mode;
+    std::map<std::string, std::vector<std::string>> statuses;
+    for (const auto& line : ended.lines())
+      statuses[std::string(line.at("key").as_string())].emplace_back(line.at("status").as_string());
+    ASSERT_EQ(statuses.size(), 3U) << mode << ended.out;
+    for (const auto& [key, printed] : statuses)
+      EXPECT_THAT(printed, testing::ElementsAre("CONSUME_SUCCESS", "ACK_UNKNOWN")) << mode;
     broker->popped.clear();
   }
   const Ended summary = run({"consume", "--topic", "t", "--group", "g", "--count", "3", "-o", "yaml"});

@@ -3,6 +3,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/json/serialize.hpp>
 #include <chrono>
+#include <cstdio>
+#include <cstdlib>
 #include <fstream>
 #include <iomanip>
 #include <set>
@@ -102,10 +104,14 @@ struct ConsumeState {
   }
 };
 
+// Ends the process if the line cannot be written, as a closed pipe does, so that the message is not acknowledged.
 void print_message(const ReceivedMessage& message, std::string_view status) {
   json::object line = message_line(message.message_id, message.keys, message.queue, message.queue_offset, status);
   line["reconsume_times"] = message.reconsume_times;
   print(json::serialize(line) + "\n");
+  if (std::ferror(stdout) == 0) return;
+  print_error("standard output cannot be written; the messages that were not printed stay with the group");
+  std::_Exit(kFailed);
 }
 
 AnyConsumer make_consumer(const ConsumeOptions& options, std::shared_ptr<rocketmq::Cluster> cluster,
@@ -257,11 +263,12 @@ asio::awaitable<int> run_consume(const ConsumeOptions& options, std::shared_ptr<
   state->cost = options.cost;
   // the state owns the consumer, which keeps these: they must not own the state
   const std::weak_ptr<ConsumeState> weak = state;
-  auto handler = [weak, &options, cluster](const ReceivedMessage&) -> asio::awaitable<Outcome> {
+  auto handler = [weak, &options, cluster](const ReceivedMessage& message) -> asio::awaitable<Outcome> {
     if (const auto state = weak.lock(); state && state->cost.count() > 0) {
       asio::steady_timer work(cluster->io(), state->cost);
       co_await work.async_wait(asio::as_tuple(asio::use_awaitable));
     }
+    if (options.format == Format::json) print_message(message, "CONSUME_SUCCESS");
     const auto state = weak.lock();
     if (state && ++state->processed == options.count) state->stop();
     co_return Outcome::success;
@@ -269,8 +276,7 @@ asio::awaitable<int> run_consume(const ConsumeOptions& options, std::shared_ptr<
   auto acknowledged = [weak, &options](const ReceivedMessage& message, Outcome outcome) {
     const auto state = weak.lock();
     if (state && outcome == Outcome::success) ++state->acknowledged;
-    if (options.format == Format::json)
-      print_message(message, outcome == Outcome::success ? "CONSUME_SUCCESS" : "RECONSUME_LATER");
+    if (options.format == Format::json && outcome == Outcome::retry) print_message(message, "RECONSUME_LATER");
   };
   auto unacknowledged = [weak, &options](const ReceivedMessage& message, const Error& why) {
     if (const auto state = weak.lock()) {
@@ -324,7 +330,7 @@ void declare_consume(CLI::App& command, Invocation& invocation) {
           [options](const std::string& name) {
             options->format = name == "json" ? Format::json : name == "yaml" ? Format::yaml : Format::table;
           },
-          "json: a line a message, when it is acknowledged (status ACK_UNKNOWN: handled, and no acknowledgement came); "
+          "json: a line for each message, and a second one with the status ACK_UNKNOWN if its acknowledgement fails; "
           "table, yaml: a summary at the end; without it: progress")
       ->check(CLI::IsMember({"table", "json", "yaml"}))
       ->type_name("FORMAT");

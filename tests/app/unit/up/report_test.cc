@@ -177,6 +177,19 @@ TEST(DeliveryTally, GivenAnAcknowledgementThatIsNotKnownThenTheMessageIsNeitherL
   EXPECT_EQ(tally.deliveries().lost, 1);  // the third
 }
 
+TEST(DeliveryTally, AnUnknownAcknowledgementTakesBackTheLineBeforeIt) {
+  DeliveryTally tally("orders-1-", 2);
+  for (int i = 0; i < 2; ++i) {
+    tally.sent(i);
+    tally.worker_line("g", line_of(i));
+    tally.worker_line("g", line_of(i, "ACK_UNKNOWN"));
+  }
+  tally.worker_line("g", line_of(1));
+  EXPECT_EQ(tally.deliveries().unacknowledged, 1);
+  EXPECT_EQ(tally.deliveries().duplicated, 1);
+  EXPECT_EQ(tally.deliveries().lost, 0);
+}
+
 TEST(DeliveryTally, GivenAWorkerThatWasKilledThenWhatItMayHaveHandledIsNotCalledLost) {
   DeliveryTally tally("orders-1-", 5);
   tally.worker_line("g", line_of(4));
