@@ -164,7 +164,12 @@ APPLICATION = _python(
 )
 
 # One seed of the fleet test. Its tests marked long run the scenarios and draw new seeds.
-FLEET = _python("fleet", "fleet/test_fleet.py", "lag backlog exporter rocketmq source_rocketmq triggers", alone=True)
+FLEET = _python(
+    "fleet",
+    "fleet/test_fleet.py fleet/test_stalled_reader.py",
+    "lag backlog exporter rocketmq source_rocketmq triggers",
+    alone=True,
+)
 
 # Code that only Python tests reach, on the binary with the address sanitizer.
 SANITIZED = [

@@ -7,6 +7,7 @@
 #include "exporter/client_details.h"
 #include "exporter/readings.h"
 #include "lag/member_names.h"
+#include "lag/stall_detector.h"
 #include "net/clock.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
@@ -196,7 +197,7 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
   const std::size_t width = requests_at_each_broker(config_, facts);
   const std::optional<TopicSelection> selection = co_await select_groups(cluster_, topics_, facts);
   const BrokerRuns::ReadBroker read_one = [this, own_topics = cycle.own_topics, width, selection](ClusterFacts& one) {
-    return read_broker(one, own_topics, width, selection);
+    return read_broker_past_stall(one, own_topics, width, selection);
   };
   co_await runs_.read(facts, read_one);
   std::erase_if(facts.brokers, [&](const BrokerFacts& broker) {
@@ -255,6 +256,18 @@ std::vector<ClusterReader::Job> ClusterReader::delay_jobs(BrokerFacts& broker) c
     }
   }
   return jobs;
+}
+
+asio::awaitable<void> ClusterReader::read_broker_past_stall(ClusterFacts& facts, std::set<std::string> own_topics,
+                                                            std::size_t width,
+                                                            std::optional<TopicSelection> selection) {
+  const BrokerFacts listed = facts.brokers.front();
+  lag::StallDetector detector(cluster_->io(), config_.request_timeout);
+  co_await read_broker(facts, own_topics, width, selection);
+  if (!detector.has_stalled()) co_return;
+  facts.brokers.front() = listed;
+  facts.dropped.clear();
+  co_await read_broker(facts, std::move(own_topics), width, std::move(selection));
 }
 
 asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<std::string> own_topics,

@@ -40,6 +40,9 @@ class ClusterReader {
   // Reads the only broker in `facts`, with `width` requests in flight.
   boost::asio::awaitable<void> read_broker(ClusterFacts& facts, std::set<std::string> own_topics, std::size_t width,
                                            std::optional<TopicSelection> selection);
+  // The same, and once more if this process has stalled meanwhile.
+  boost::asio::awaitable<void> read_broker_past_stall(ClusterFacts& facts, std::set<std::string> own_topics,
+                                                      std::size_t width, std::optional<TopicSelection> selection);
   boost::asio::awaitable<void> read_lists(Cycle& cycle, BrokerFacts& broker);
   std::vector<Job> delay_jobs(BrokerFacts& broker) const;
   // Finds in the routes which topics the failed brokers hold.

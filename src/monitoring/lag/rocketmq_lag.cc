@@ -6,6 +6,7 @@
 #include "backlog/retired.h"
 #include "lag/client_facts.h"
 #include "lag/pop_activity.h"
+#include "lag/stall_detector.h"
 #include "net/clock.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
@@ -439,6 +440,17 @@ asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vect
 }
 
 asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
+  Result<LagReading> reading;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    StallDetector detector(cluster_->io(), cluster_->config().request_timeout);
+    reading = co_await read_once(query);
+    if (!detector.has_stalled()) co_return reading;
+  }
+  if (reading) reading->estimates.emplace_back("this process stalled during the reading");
+  co_return reading;
+}
+
+asio::awaitable<Result<LagReading>> RocketmqLag::read_once(LagQuery query) {
   std::string topic = query.topic, group = query.group;
   query.topic = cluster_->full_name(query.topic);
   query.group = cluster_->full_name(query.group);

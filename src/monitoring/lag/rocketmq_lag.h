@@ -50,6 +50,7 @@ class RocketmqLag : public LagSource {
  public:
   explicit RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLagConfig config = {});
 
+  // A reading during which this process has stalled is made once more, and after another stall it is an estimate.
   boost::asio::awaitable<Result<LagReading>> read(LagQuery query) override;
 
  private:
@@ -57,6 +58,7 @@ class RocketmqLag : public LagSource {
 
   bool is_command(const LagQuery& query) const { return !config_.is_server || query.needs.waits_for_reports; }
 
+  boost::asio::awaitable<Result<LagReading>> read_once(LagQuery query);
   boost::asio::awaitable<std::vector<BrokerPart>> read_brokers(rocketmq::AdminQueries admin,
                                                                std::vector<TopicBroker> brokers, LagQuery query);
   boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query);
