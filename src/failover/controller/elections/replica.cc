@@ -2,9 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <tuple>
 
 #include "base/invariant.h"
+#include "replication/checks.h"
 #include "replication/explanation.h"
 #include "replication/malformed.h"
 
@@ -84,7 +86,17 @@ std::optional<Error> Replica::too_early(const replication::Command& command) con
 
 void Replica::request(replication::Command command, Writes::Done done) {
   notice_standstill();  // whose heartbeats are among the facts
-  if (const auto* registers = std::get_if<replication::RegisterBroker>(&command)) notice_restart(*registers);
+  if (const auto* registers = std::get_if<replication::RegisterBroker>(&command)) {
+    if (is_duplicate({registers->cluster_name, registers->broker_name, registers->broker_id, registers->address})) {
+      return done(replication::refuse(
+          replication::Verdict::broker_id_invalid,
+          "the broker at {:?} has run beside broker {} of {} with the same id, and could lose its messages as a "
+          "slave; see docs/failover/controller-migration.md, or stop it for {} s if it is meant to replace that one",
+          registers->address, registers->broker_id, registers->broker_name,
+          DuplicateBrokers::kForgottenAfterMs / 1'000));
+    }
+    notice_restart(*registers);
+  }
   if (const auto* election = std::get_if<ElectMaster>(&command)) {
     if (auto refused = refuse_short_log(*election)) return done(replication::Applied{*std::move(refused), {}});
   }
@@ -219,7 +231,7 @@ void Replica::elsewhere(const Heartbeat& heartbeat) {
   const auto& [cluster_name, broker_name, id] =
       std::tie(heartbeat.cluster_name, heartbeat.broker_name, heartbeat.broker_id);
   const MonotonicMs heard = std::max(liveness_.last_seen(cluster_name, broker_name, id), leading_since_);
-  if (leading_ && now() - heard >= settings_.heartbeat_timeout_ms) {
+  if (!is_duplicate(heartbeat) && leading_ && now() - heard >= settings_.heartbeat_timeout_ms) {
     if (!moving_.emplace(broker_name).second) return;
     replication::RegisterBroker command;
     command.cluster_name = cluster_name;
@@ -231,9 +243,19 @@ void Replica::elsewhere(const Heartbeat& heartbeat) {
   if (!elsewhere_log_.admit(net::LogLimit::Clock::time_point(std::chrono::milliseconds(now())))) return;
   spdlog::warn(
       "controller: a broker at {} sends heartbeats as broker {} of {}, which is registered at {}: they are ignored "
-      "while the registered broker may be alive. Check whether two brokers use one ID, as after "
+      "while the set's registered brokers may be alive. Check whether two brokers use one ID, as after "
       "copying a store. A broker that has moved registers again, which ends this warning",
       heartbeat.address, id, broker_name, state_.find(broker_name)->address_of(id));
+}
+
+bool Replica::is_duplicate(const Heartbeat& broker) {
+  const auto* known = member(broker.cluster_name, broker.broker_name, broker.broker_id);
+  if (!known || known->address == broker.address || !replication::is_address(broker.address)) return false;
+  const bool has_run_beside =
+      duplicates_.add({std::string(broker.broker_name), broker.broker_id, known->address, std::string(broker.address)},
+                      liveness_.last_heard(broker.cluster_name, broker.broker_name, broker.broker_id), now());
+  const auto is_other = [&](const BrokerFacts& one) { return one.alive && one.broker_id != broker.broker_id; };
+  return has_run_beside && std::ranges::any_of(facts(broker.broker_name), is_other);
 }
 
 void Replica::refused(const Heartbeat& heartbeat) {

@@ -14,13 +14,14 @@
 #include <vector>
 
 #include "base/error.h"
-#include "controller/heartbeats/liveness.h"
-#include "controller/raft_log/reads.h"
-#include "controller/raft_log/replicated_log.h"
 #include "controller/elections/catch_up.h"
+#include "controller/elections/duplicate_brokers.h"
 #include "controller/elections/succession.h"
 #include "controller/elections/turns.h"
+#include "controller/heartbeats/liveness.h"
 #include "controller/metadata/fitness.h"
+#include "controller/raft_log/reads.h"
+#include "controller/raft_log/replicated_log.h"
 #include "controller/raft_log/writes.h"
 #include "net/log_limit.h"
 #include "replication/formats.h"
@@ -217,6 +218,8 @@ class Replica final : public LogListener {
   Liveness::Standing standing_of(const Heartbeat& heartbeat) const;
   void refused(const Heartbeat& heartbeat);
   void elsewhere(const Heartbeat& heartbeat);
+  // Records the broker's claim. True if it has run beside the member whose ID it uses, and could become another's slave.
+  bool is_duplicate(const Heartbeat& broker);
   void notice_standstill();  // before anything that came meanwhile is looked at
   // Every broker has had the time for a heartbeat to this leader: who was not heard does not live.
   bool heard_long_enough() const { return now() - leading_since_ >= settings_.heartbeat_timeout_ms; }
@@ -291,6 +294,7 @@ class Replica final : public LogListener {
   std::map<std::pair<std::string, std::int64_t>, MonotonicMs> stopping_until_;  // See broker_stopping().
   std::string audited_;                          // the last set that was
   std::map<std::string, Vacancy, std::less<>> vacancies_;
+  DuplicateBrokers duplicates_;
   std::uint64_t rounds_ = 0;
   Turns probe_turns_{settings_.probed_sets_max};
   std::uint64_t heartbeats_refused_ = 0;

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import socket
 import time
 
 import pytest
@@ -73,6 +74,44 @@ def test_a_broker_that_arrives_after_its_set_was_created_again_is_named_no_maste
 
         assert answers_while_the_old_broker_runs() == ["127.0.0.1:9", None, None]
         wire.wait_until(lambda: ask(without_heartbeats), 30, "a response once the old broker is silent")
+
+
+@pytest.mark.parametrize(
+    ("beside_s", "restarts"),
+    [(8, False), (8, True), (0, False), (0, True)],
+    ids=["an old broker runs on", "an old broker restarts", "a moved member runs", "a moved member restarts"],
+)
+def test_only_a_moved_member_takes_the_place_of_a_stopped_one(tmp_path, beside_s, restarts):
+    """A broker that has run beside the member has another store, which it would cut as the slave of broker 2."""
+    claimant = "127.0.0.1:1"
+    with contextlib.ExitStack() as stack:
+        node = stack.enter_context(start_empty(tmp_path, ports.free_address(), "--new-set-wait", "0s"))
+        connections = {broker_id: stack.enter_context(wire.Connection(node.address)) for broker_id in (1, 2)}
+        own = stack.enter_context(wire.Connection(node.address))
+        for broker_id, connection in connections.items():
+            assert apply_for_id(node, replicas.SET, broker_id, f"127.0.0.{broker_id}:9").code == 0
+            send_heartbeat(connection, broker_id, f"127.0.0.{broker_id}:9")
+        assert connections[2].call(codes.CONTROLLER_ELECT_MASTER, SET | {"brokerId": "2"}).code == 0
+
+        def is_admitted_within(seconds):
+            for _ in range(2 * seconds):
+                for broker_id, connection in connections.items():
+                    send_heartbeat(connection, broker_id, f"127.0.0.{broker_id}:9")
+                if restarts:
+                    own.call(codes.CONTROLLER_REGISTER_BROKER, SET | {"brokerId": "1", "brokerAddress": claimant})
+                else:
+                    send_heartbeat(own, 1, claimant)
+                (stored,) = gantry.document("controller", "sets", "--endpoints", node.address)
+                if stored["replicas"][0]["address"] == claimant:
+                    return True
+                time.sleep(0.5)
+            return False
+
+        assert not is_admitted_within(beside_s)
+        connections.pop(1).socket.shutdown(socket.SHUT_RDWR)
+        assert is_admitted_within(13) == (beside_s == 0)
+        connections.pop(2).socket.shutdown(socket.SHUT_RDWR)
+        assert is_admitted_within(13), "without a live member, it follows nobody"
 
 
 def log_end(broker):
