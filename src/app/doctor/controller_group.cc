@@ -265,7 +265,8 @@ std::string why_no_leader(const std::vector<NodeAnswer>& answers) {
       next += fmt::format("{}{} run without the directories that they had: bring these back", next.empty() ? "" : "; ",
                           voters.empty);
     if (voters.all - voters.without_data < voters.needed)
-      next += "; when a majority of them is gone for good, begin anew from one that is left: gantry controller recover";
+      next +=
+          "; when a majority of them is gone for good, begin again from one that is left: gantry controller recover";
   }
   return fmt::format("no controller leads: {}; {}", counted, next);
 }

@@ -21,7 +21,7 @@ std::string_view words_of(ElectionReason reason) {
       return "nothing was heard of the master since it was elected, or since this controller leads";
     case ElectionReason::member_returned: return "a member came back while there was no master";
     case ElectionReason::master_cleaned: return "the master was cleaned by an operator";
-    case ElectionReason::address_changed: return "the master was started anew under another address";
+    case ElectionReason::address_changed: return "the master was started again under another address";
     case ElectionReason::imported: return "taken over from another controller, or from brokers at a higher epoch";
   }
   return "unknown reason";
@@ -65,9 +65,9 @@ std::string line_of(const ElectionRecord& record) {
 
 std::string line_of(const Candidate& candidate) {
   const BrokerFacts& facts = candidate.facts;
-  std::string line = fmt::format("{}: {} ({}", facts.broker_id,
- facts.is_passed_over() ? "passed over" : words_of(candidate.verdict),
-                                 candidate.in_sync ? "in sync" : "not in sync");
+  std::string line =
+      fmt::format("{}: {} ({}", facts.broker_id, facts.is_passed_over() ? "passed over" : words_of(candidate.verdict),
+                  candidate.in_sync ? "in sync" : "not in sync");
   line += facts.epoch < 0 ? std::string(", epoch unknown") : fmt::format(", epoch {}", facts.epoch);
   line +=
       facts.max_offset < 0 ? std::string(", offset unknown") : fmt::format(", offset {}", grouped(facts.max_offset));

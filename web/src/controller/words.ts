@@ -92,6 +92,6 @@ export function nextSteps(set: ReplicaSet, controller: Pick<Controller, 'address
     return [`Broker ${named(alive)} is in sync and alive: it becomes master within seconds. If not, run an election: gantry controller elect ${shellWord(set.set)} --endpoints ${shellWord(controller.leader_address)}`];
   const steps = [`Start ${inSync.length === 1 ? 'broker' : 'one of the brokers'} ${inSync.length > 0 ? named(inSync) : ids(set.in_sync)}: it was in sync, has every acknowledged message, and becomes master automatically.`];
   if (others.length > 0)
-    steps.push(`Only if they are permanently lost: broker ${named(others)} is alive, but messages it has not replicated would be lost. mqadmin updateControllerConfig -a ${shellWord(controller.address)} -k enableElectUncleanMaster -v true lets it become master; run it on every controller, and set it back to false afterwards.`);
+    steps.push(`Only if they are permanently lost: broker ${named(others)} is alive, but messages it has not replicated would be lost. mqadmin updateControllerConfig -a ${shellWord(controller.address)} -k enableElectUncleanMaster -v true lets it become master; run it on the host of every controller, and set it back to false afterwards.`);
   return steps;
 }

@@ -281,7 +281,7 @@ class Import {
     if (!unsure_.empty()) {
       print_error(
           "sets that are unknown may or may not be there: start the old controllers again before brokers come to the "
-          "new ones, and import anew; what is there already stays");
+          "new ones, and import again; what is there already stays");
     }
     return export_.not_learned.empty() && refused_.empty() && unsure_.empty() ? kDone : kFailed;
   }

@@ -54,14 +54,15 @@ json::object row_json(const SetView& view) {
   for (std::size_t i = 0; i < set.members.size(); ++i) {
     const auto& member = set.members[i];
     const bool heard = i < view.facts.size() && view.facts[i].epoch >= 0;
-    replicas.push_back({{"id", member.broker_id},
-                        {"address", member.address},
-                        {"alive", i < view.facts.size() && view.facts[i].alive},
-                        {"in_sync", set.in_sync(member.broker_id)},
-{"fitness", to_string(i < view.fitness.size() ? view.fitness[i].verdict : Fitness::Verdict::unknown)},
-                        {"epoch", heard ? json::value(view.facts[i].epoch) : json::value(nullptr)},
-                        {"max_offset", heard && view.facts[i].max_offset >= 0 ? json::value(view.facts[i].max_offset)
-                                                                              : json::value(nullptr)}});
+    replicas.push_back(
+        {{"id", member.broker_id},
+         {"address", member.address},
+         {"alive", i < view.facts.size() && view.facts[i].alive},
+         {"in_sync", set.in_sync(member.broker_id)},
+         {"fitness", to_string(i < view.fitness.size() ? view.fitness[i].verdict : Fitness::Verdict::unknown)},
+         {"epoch", heard ? json::value(view.facts[i].epoch) : json::value(nullptr)},
+         {"max_offset",
+          heard && view.facts[i].max_offset >= 0 ? json::value(view.facts[i].max_offset) : json::value(nullptr)}});
   }
   json::object row = json_of(set);
   row["state"] = to_string(shown_state(view));
@@ -190,7 +191,8 @@ Result<json::object> set_json(const std::vector<SetView>& sets, std::string_view
   json::array candidates;
   for (const auto& candidate : found->set.candidates) {
     candidates.push_back({{"id", candidate.facts.broker_id},
-                          {"verdict", candidate.facts.is_passed_over() ? std::string_view("passed_over") : replication::to_string(candidate.verdict)},
+                          {"verdict", candidate.facts.is_passed_over() ? std::string_view("passed_over")
+                                                                       : replication::to_string(candidate.verdict)},
                           {"line", replication::line_of(candidate)}});
   }
   object["candidates"] = std::move(candidates);

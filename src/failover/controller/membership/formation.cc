@@ -51,7 +51,7 @@ std::string removed_text(const Config& config, raft::NodeId node) {
   return fmt::format(
       "the group {} took it in as node {} and has removed that again, before it had the group's log. It waits to be "
       "taken "
-      "in anew: gantry controller members add {} --endpoints {}",
+      "in again: gantry controller members add {} --endpoints {}",
       config.group, node, as_shell_word(own_text(config)), as_shell_word(others_text(config)));
 }
 

@@ -180,7 +180,7 @@ TEST(Register, GivenTheMasterMovedWhenRegisteredThenNoMasterUntilAnElection) {
   EXPECT_EQ(applied.role_changed->master_id, std::nullopt);
   EXPECT_EQ(applied.role_changed->master_epoch, 2);
   EXPECT_EQ(applied.role_changed->record.reason, ElectionReason::address_changed);
-  EXPECT_THAT(explain(*state.find("broker-a")).front(), HasSubstr("started anew under another address"));
+  EXPECT_THAT(explain(*state.find("broker-a")).front(), HasSubstr("started again under another address"));
   const Applied elected =
       state.apply(elect_of(ElectionReason::member_returned, {}, {alive(1, 1, 50), alive(2, 1, 60)}));
   EXPECT_EQ(elected.outcome.master_id, 2);
