@@ -37,8 +37,8 @@ class ControllerNode(replicas.Server):
         done = gantry.command("doctor", "--controllers", self.address, "-o", "json", check=False, timeout_s=60)
         return done.returncode, done.stdout
 
-    def upgrade(self):
-        """Restarts the node with the binary under test."""
+    def upgrade(self, executable=None):
+        """Restarts the node with that binary, or else with the one under test."""
         self.terminate()
-        self._command[0] = gantry.path()
+        self._command[0] = executable or gantry.path()
         self.start().wait_until_ready()

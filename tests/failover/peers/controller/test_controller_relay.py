@@ -105,4 +105,11 @@ def test_rolling_upgrade_from_the_released_binary(stack, tmp_path):
     before = in_sync(unnamed)
     last.upgrade()
     assert in_sync(last) == before
-    fail_over(unnamed, brokers, replicas.Replica.suspend)
+    fail_over(unnamed, brokers, replicas.Replica.suspend).resume()
+
+    before = in_sync(unnamed)
+    for node in last, first, unnamed:  # The rollback.
+        node.upgrade(released)
+    time.sleep(HEARTBEAT_TIMEOUT_S + 5)
+    assert in_sync(last) == before
+    fail_over(last, brokers, replicas.Replica.kill)
