@@ -44,6 +44,19 @@ func (b *Brokers) add(set string, id int64, owner int) {
 	}
 }
 
+// running returns the brokers of a set that have begun to send heartbeats.
+func (b *Brokers) running(set string) IDs {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	var ids []int64
+	for _, broker := range b.list {
+		if broker.set == set {
+			ids = append(ids, broker.id)
+		}
+	}
+	return idsOf(ids)
+}
+
 // keepOnly: the sets of earlier rounds are history.
 func (b *Brokers) keepOnly(sets map[string]bool) {
 	b.mutex.Lock()

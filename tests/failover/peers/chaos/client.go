@@ -140,6 +140,9 @@ func (c *Client) do(in Input) Output {
 	if err == nil {
 		out = decode(in, frame)
 	}
+	if in.Code == replicaInfo && out.Code == needToBeRegistered {
+		out.Members = c.brokers.running(in.Set)
+	}
 	c.history.add(Operation{Client: c.number, Node: c.cluster.nodes[c.door].Host.Name, Call: int64(call), Return: int64(end), Input: in, Output: out})
 	if out.Code == notLeader || err != nil {
 		if c.stays {

@@ -136,6 +136,11 @@ func step(s state, in Input, out Output) (bool, state) {
 	unknown := out.Code == noCode
 	switch in.Code {
 	case replicaInfo:
+		// All brokers are on the clients' host, so one that has joined during the read is a stranger there. Members has
+		// those that ran when the response came.
+		if out.Code == needToBeRegistered {
+			return s.exists && out.Members&^s.members() != 0, s
+		}
 		if out.Code == noSuchSet {
 			return !s.exists, s
 		}

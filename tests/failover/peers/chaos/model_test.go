@@ -81,3 +81,12 @@ func TestGivenHistoriesThenTheCheckerAcceptsTheTrueAndRefusesTheFalse(t *testing
 		})
 	}
 }
+
+func TestAReadIsRefusedOnlyBesideABrokerThatIsNoMember(t *testing.T) {
+	two := state{exists: true, owners: [membersMax + 1]int{1: 1, 2: 2}}
+	for running, expected := range map[IDs]bool{idsOf([]int64{1, 2}): false, idsOf([]int64{1, 2, 3}): true} {
+		if legal, _ := step(two, read, Output{Code: needToBeRegistered, Members: running}); legal != expected {
+			t.Errorf("beside the brokers %v: legal is %v", running.list(), legal)
+		}
+	}
+}
