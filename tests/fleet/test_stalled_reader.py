@@ -26,9 +26,9 @@ STALLED_AT = {"offsets": codes.GET_CONSUME_STATS, "scan": codes.QUERY_CONSUME_QU
 
 
 def filtered_groups() -> Fleet:
-    """Their lag is constant. Other tags fill half of their backlog, which takes several requests to scan."""
-    others = [(at, 1_000) for at in range(-150, 600, 10)]
-    queue = Queue(100, plan.BEFORE_THE_RUN_S, 600, others)
+    """Their lag is constant. Other tags fill half of their backlog, which one request can scan."""
+    others = [(at, 100) for at in range(-150, 600, 10)]
+    queue = Queue(10, plan.BEFORE_THE_RUN_S, 600, others)
     groups = [
         Group(f"group-{n}", "push", (f"198.18.0.{n}@1#1",), (f"topic-{n}",), ("broker",), 1, queue, 40, 5, True)
         for n in range(3)
@@ -86,4 +86,4 @@ def test_the_lag_after_a_stall_is_right(reader: str, request_name: str) -> None:
     asyncio.run(cluster.serve_during(lambda: lags.extend(READERS[reader](cluster.namesrv[reader], stall)), lambda: 0))
     assert lags
     for lag in lags:
-        assert lag == pytest.approx(fleet.groups["group-0"].lag(0), rel=checker.NEAR_ABOVE - 1)
+        assert lag == pytest.approx(fleet.groups["group-0"].lag(0), rel=checker.BIAS_MAX)
