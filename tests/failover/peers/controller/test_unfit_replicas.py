@@ -2,6 +2,7 @@
 
 import contextlib
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from support import acl, codes, gantry, replicas, wire
@@ -68,3 +69,36 @@ def test_a_slave_that_recovers_its_discarded_tail_is_reported_and_not_switched_t
         wire.wait_until(lambda: "log_mismatch" in alerts(), 60, "the alert")
         refused = pair.switch(check=False)
         assert (refused.returncode, "other messages than the master" in refused.stderr) == (1, True)
+
+
+def test_a_slave_with_half_a_message_is_reported_until_it_is_restarted(peer, tmp_path):
+    with contextlib.ExitStack() as stack:
+        trio = Pair(stack, tmp_path, names="abc")
+        old, slaves = trio.master, [broker for broker in trio.brokers if broker is not trio.master]
+
+        def stuck():
+            time.sleep(1)
+            status = gantry.document("controller", "status", "--endpoints", trio.controllers.addresses)
+            return [alert["message"] for alert in status["alerts"] if alert["kind"] == "slave_stuck"]
+
+        def send(_):
+            with contextlib.suppress(OSError):
+                wire.call(old.address, codes.SEND_MESSAGE_V2, acl.send_fields("t"), bytes(1_000_000), timeout_s=1.5)
+
+        gantry.command("topic", "create", "t", "--queues", 1, "--namesrv", trio.namesrv)
+        trio.send("t", 8, bytes(1_000_000))
+        for slave in slaves:
+            slave.suspend()
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(send, range(16)))
+        old.kill()
+        for slave in slaves:
+            slave.resume()
+
+        (message,) = wire.wait_until(stuck, 90, "the alert")
+        (slave,) = (one for one in slaves if one.address in message)
+        assert slave.address != replicas.state(trio.controllers.leader_address)["address"]
+        slave.kill()
+        slave.start().up()
+        replicas.wait_for_state(trio.controllers.list, lambda state: len(state["in_sync"]) == 2, 120, "its return")
+        wire.wait_until(lambda: not stuck(), 30, "the alert's end")
