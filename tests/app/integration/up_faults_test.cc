@@ -206,7 +206,9 @@ TEST_F(UpFaults, GivenASecondSignalThenTheExitCodeSaysThatItWasStoppedInTheMiddl
                   asked.string(), ready.string())));
   ASSERT_TRUE(eventually([&] { return std::filesystem::exists(ready); }));
   up->signal(SIGINT);
-  ASSERT_TRUE(eventually([&] { return std::filesystem::exists(asked); }));  // two signals at once are one
+  ASSERT_TRUE(eventually([&] { return std::filesystem::exists(asked); }));
+  const auto first = std::chrono::steady_clock::now();  // Two signals within 100 ms count as one.
+  ASSERT_TRUE(eventually([&] { return std::chrono::steady_clock::now() - first > std::chrono::milliseconds(150); }));
   up->signal(SIGINT);
   EXPECT_EQ(up->wait().code, 130);
 }
