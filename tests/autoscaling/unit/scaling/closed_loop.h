@@ -80,6 +80,7 @@ class Loop {
       if (scenario_.cooperative_poll == 0) options.rebalance_cost_s = scenario_.pause;
       options.commit_interval_s = scenario_.commit;
     }
+    if (scenario_.stated_commit > 0) options.commit_interval_s = scenario_.stated_commit;
     scalers_.assign(scenario_.scalers, {DelayTarget(options), listeners});
   }
 

@@ -136,6 +136,7 @@ struct Scenario {
 
   bool is_round_robin = false;  // Producers take the queues in turn, and not at random.
   int sync = 15;                // The HPA's period.
+  int stated_commit = 0;        // commitIntervalSeconds, if it is not the true one.
   int window = 300;             // Its stabilization window for a scale-in.
 
   bool deploys_at(int t) const { return t == deploy_at || std::ranges::count(deploys, t) > 0; }

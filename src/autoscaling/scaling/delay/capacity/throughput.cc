@@ -15,8 +15,8 @@ constexpr double kReadingAgeSeconds = 2;  // readings come from a cache
 constexpr double kMeasuredMessagesMin = 20;
 constexpr double kSaturatedShare = 0.9;  // of the work
 constexpr double kFirstSignShare = 0.3;  // the same
-constexpr double kFirstWaitSeconds = 8;
-constexpr double kFirstSignSeconds = 10;
+constexpr double kFirstSignSeconds = 10;  // twice the commit interval of Java's and librdkafka's consumers
+constexpr double kSeldomShare = 0.25;
 
 // What happened in some partitions during a window.
 struct Progress {
@@ -100,15 +100,29 @@ class ThroughputMeter {
   bool is_steady(const PartitionFlow& partition) const { return partition.steady_s > scales_.throughput_window(); }
   double mean_share() const { return static_cast<double>(consumers_per_replica_) / consumers_; }
 
+  // Whether the members seldom left a record uncommitted for kFirstSignSeconds, before they last changed. The trigger
+  // may only assume a longer interval, and the measured one grows with the polls of a backlog.
+  bool used_to_commit_often() const {
+    double with_lag = 0, uncommitted = 0;
+    for (const Point* point = &history_.points().front(); point != &now_ && (point + 1)->at_s < changed_s_; ++point) {
+      for (size_t i = 0; i < point->partitions.size(); ++i) {
+        with_lag += point->partitions[i].produced > point->partitions[i].consumed ? 1 : 0;
+        uncommitted += (point + 1)->partitions[i].idle_s >= kFirstSignSeconds ? 1 : 0;
+      }
+    }
+    return uncommitted < kSeldomShare * with_lag;
+  }
+
   // Whether a good part of the work has missed a commit, and its lag grows although the group consumes.
   bool starts_to_wait() const {
-    const Point* from = history_.before(now_, std::max(kFirstSignSeconds, 2 * scales_.commit));
+    const double wait_s = std::max(kFirstSignSeconds, used_to_commit_often() ? 0 : 2 * scales_.commit);
+    const Point* from = history_.before(now_, wait_s);
     if (from == nullptr || from->at_s < flow_.undisturbed_since_s()) return false;
     Progress waiting, all;
     for (size_t i = 0; i < flow_.partitions.size(); ++i) {
       const PartitionFlow& one = flow_.partitions[i];
       all.add(*from, now_, i, one);
-      if (one.hold == Hold::none && one.wait_s > std::max(kFirstWaitSeconds, scales_.commit_gap()))
+      if (one.hold == Hold::none && history_.age_at(i, now_.partitions[i].consumed) > wait_s)
         waiting.add(*from, now_, i, one);
     }
     return waiting.share >= kFirstSignShare && all.consumed > 0 && waiting.produced > waiting.consumed;
