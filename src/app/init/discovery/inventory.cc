@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 
+#include "base/json_members.h"
 #include "base/json_text.h"
 #include "base/letter_case.h"
 #include "init/discovery/gateways.h"
@@ -17,26 +18,18 @@ namespace {
 
 using Json = boost::json::value;
 
-// These return null, or nothing, where the pointer does not lead to a value of their type.
-const Json& json_at(const Json& parent, std::string_view pointer) {
-  static const Json null;
-  boost::system::error_code missing;
-  const Json* found = parent.find_pointer(pointer, missing);
-  return found == nullptr ? null : *found;
-}
-
+// These return nothing where the pointer does not lead to a value of their type.
 std::string text_at(const Json& parent, std::string_view pointer) {
-  const Json& found = json_at(parent, pointer);
-  return found.is_string() ? std::string(found.get_string()) : std::string();
+  return std::string(json_string(value_at(parent, pointer)));
 }
 
 std::optional<std::int64_t> integer_at(const Json& parent, std::string_view pointer) {
-  const Json& found = json_at(parent, pointer);
+  const Json& found = value_at(parent, pointer);
   return found.is_int64() ? std::optional(found.get_int64()) : std::nullopt;
 }
 
 std::span<const Json> list_at(const Json& parent, std::string_view pointer) {
-  const Json& found = json_at(parent, pointer);
+  const Json& found = value_at(parent, pointer);
   if (!found.is_array()) return {};
   return {found.get_array().data(), found.get_array().size()};
 }
@@ -60,7 +53,7 @@ bool is_object_name(std::string_view name) {
 
 ObjectId controller_of(const Json& object, const ObjectId& id) {
   for (const Json& owner : list_at(object, "/metadata/ownerReferences")) {
-    if (json_at(owner, "/controller") == Json(true))
+    if (value_at(owner, "/controller") == Json(true))
       return {id.namespace_name, text_at(owner, "/name"), text_at(owner, "/kind")};
   }
   return {id.namespace_name, "", ""};
@@ -71,7 +64,7 @@ std::string any_owner_kind(const Json& object) { return text_at(object, "/metada
 
 std::int64_t cpu_request_millicores(const Json& resources_owner) {
   constexpr double kCoresMax = 1e6;
-  const Json& written = json_at(resources_owner, "/resources/requests/cpu");
+  const Json& written = value_at(resources_owner, "/resources/requests/cpu");
   const auto cores = kube::parse_quantity(written.is_number() ? json_text(written) : text_at(written, ""));
   return cores ? std::llround(std::clamp(cores->value, 0.0, kCoresMax) * 1'000) : 0;
 }
@@ -96,7 +89,7 @@ void add_containers(const Json& spec, RunningPod& pod) {
 }
 
 void add_pod(const Json& object, const ObjectId& id, Inventory& inventory) {
-  if (text_at(object, "/status/phase") != "Running" || json_at(object, "/spec/hostNetwork") == Json(true)) return;
+  if (text_at(object, "/status/phase") != "Running" || value_at(object, "/spec/hostNetwork") == Json(true)) return;
   RunningPod& pod = inventory.pods.emplace_back();
   pod.owner = controller_of(object, id);
   if (pod.owner.kind == "ReplicaSet") inventory.replica_set_owners.try_emplace(pod.owner, pod.owner);
@@ -107,13 +100,13 @@ void add_pod(const Json& object, const ObjectId& id, Inventory& inventory) {
   for (const Json& address : list_at(object, "/status/podIPs")) addresses.insert(normal_host(text_at(address, "/ip")));
   addresses.erase("");
   pod.addresses.assign(addresses.begin(), addresses.end());
-  pod.labels = label_hashes(json_at(object, "/metadata/labels"));
+  pod.labels = label_hashes(value_at(object, "/metadata/labels"));
   const auto is_ready = [](const Json& one) {
     return text_at(one, "/type") == "Ready" && text_at(one, "/status") == "True";
   };
   pod.is_ready = std::ranges::any_of(list_at(object, "/status/conditions"), is_ready) &&
-                 json_at(object, "/metadata/deletionTimestamp").is_null();
-  add_containers(json_at(object, "/spec"), pod);
+                 value_at(object, "/metadata/deletionTimestamp").is_null();
+  add_containers(value_at(object, "/spec"), pod);
 }
 
 // A Deployment keeps ten empty ReplicaSets, which would take more memory than its pods. One matters only while a pod of it
@@ -134,7 +127,7 @@ void add_workload(const Json& object, const ObjectId& id, Inventory& inventory) 
 
 void add_service(const Json& object, const ObjectId& id, Inventory& inventory) {
   inventory.has_services = true;
-  KubeService service{id.name, label_hashes(json_at(object, "/spec/selector"))};
+  KubeService service{id.name, label_hashes(value_at(object, "/spec/selector"))};
   for (const Json& port : list_at(object, "/spec/ports")) {
     const std::string name = text_at(port, "/name") + " " + text_at(port, "/appProtocol");
     service.ports = std::max(service.ports, port_use(integer_at(port, "/port").value_or(0), name));
@@ -155,7 +148,7 @@ void add_autoscaler(const Json& object, const ObjectId& id, Inventory& inventory
 
   boost::json::object metadata{{"name", id.name}, {"namespace", id.namespace_name}};
   for (const char* key : {"labels", "annotations"}) {
-    const Json& entries = json_at(object, fmt::format("/metadata/{}", key));
+    const Json& entries = value_at(object, fmt::format("/metadata/{}", key));
     if (!entries.is_object()) continue;
     metadata[key] = entries;
     metadata[key].get_object().erase("kubectl.kubernetes.io/last-applied-configuration");
@@ -163,7 +156,7 @@ void add_autoscaler(const Json& object, const ObjectId& id, Inventory& inventory
   const boost::json::object kept{{"apiVersion", text_at(object, "/apiVersion")},
                                  {"kind", id.kind},
                                  {"metadata", metadata},
-                                 {"spec", json_at(object, "/spec")}};
+                                 {"spec", value_at(object, "/spec")}};
   inventory.autoscalers.emplace(std::move(target), KubeAutoscaler{id, any_owner_kind(object), json_text(kept)});
 }
 
@@ -196,7 +189,7 @@ Result<void> add_object(const Json& object, Inventory& inventory) {
     if (kept.api_group != api_group || kept.kind != id.kind) continue;
     if (!is_object_name(id.name) || !is_object_name(id.namespace_name))
       return fail(Errc::invalid_argument, "expected a {} with a valid name and namespace", kept.kind);
-    if (const Json& replicas = json_at(object, "/spec/replicas"); !replicas.is_null() && !replicas.is_int64())
+    if (const Json& replicas = value_at(object, "/spec/replicas"); !replicas.is_null() && !replicas.is_int64())
       return fail(Errc::invalid_argument, "expected a whole number in spec.replicas");
     kept.add(object, id, inventory);
   }
