@@ -84,7 +84,8 @@ ScaledWorkload model_of(const Policy& policy, const timeseries::Series& load, co
 class Simulation {
  public:
   Simulation(const Policy& policy, const timeseries::Series& load, const Workload& workload, const RunOptions& options)
-      : workload_(workload),
+      : load_(load),
+        workload_(workload),
         options_(options),
         end_ms_(load.points.back().at_ms),
         model_(model_of(policy, load, workload, options)),
@@ -139,6 +140,10 @@ class Simulation {
     const workload_model::ReplicaModel& replicas = model_.replicas();
     const MissCauses::Step step{topic_.rate(), replicas.desired(), replicas.ready(), replicas.consumers(from_ms),
                                 workload_.incident.is_active(from_ms)};
+    if (!options_.speeds.empty()) {
+      const auto next = std::ranges::upper_bound(load_.points, from_ms, {}, &timeseries::Point::at_ms);
+      topic_.set_capacity(workload_.capacity * options_.speeds.at(next - load_.points.begin() - 1));
+    }
     const double worst_before_ms = topic_.worst_delay_ms();
     model_.advance(recorder_.next_sample_ms());
     // The worst delay can lie within a step.
@@ -154,6 +159,7 @@ class Simulation {
     recorder_.add_moment({.lag = topic_.lag()});
   }
 
+  const timeseries::Series& load_;
   const Workload& workload_;
   const RunOptions& options_;
   std::int64_t end_ms_;

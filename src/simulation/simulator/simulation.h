@@ -21,6 +21,7 @@ struct RunOptions {
   std::optional<double> target_ms{};  // messages that wait longer are late
   std::int64_t samples_max = kSamplesMax;
   std::vector<Cutoff> cutoffs{};  // the run ends when it has exceeded all of them
+  std::vector<double> speeds{};   // of the replicas, as a share of their capacity, from each point of the load on
 };
 
 // Runs until the last point of `load`. By default it starts with the replicas that carry the first rate.

@@ -15,8 +15,7 @@ constexpr double kMemberlessShareMax = 0.05;  // of the consumed messages
 constexpr double kSkippedFactor = 1.5;        // Offsets that advance this much faster than proven show no work.
 constexpr double kNotedShare = 0.1;           // of the messages, if they are skipped
 constexpr double kMajorTopicShare = 0.1;
-constexpr double kSlowShareMax = 0.25;    // of the time. More is no spell.
-constexpr double kReplayErrorMax = 0.05;  // between the two late shares
+constexpr double kSlowShareMax = 0.25;  // of the time. More is no spell.
 constexpr std::int32_t kModelledQueuesMax = 10'000;
 
 // Members that share their messages evenly.

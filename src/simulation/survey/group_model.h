@@ -7,6 +7,8 @@
 
 namespace gantry::survey {
 
+inline constexpr double kReplayErrorMax = 0.05;  // between the replayed late share and the recorded one
+
 // Each list has a value for every step of the grid.
 struct GroupModel {
   Values members;  // NaN for a step that the series do not cover

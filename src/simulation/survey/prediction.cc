@@ -12,7 +12,8 @@ namespace {
 
 constexpr double kSavingShareMin = 0.01;
 constexpr double kDefaultReplicasMax = 100;  // as in `gantry init`
-constexpr double kSpareFactor = 1.05;        // Members that never fell behind were not busy all the time.
+constexpr double kSpareFactor = 1.05;  // Members that never fell behind were not busy all the time.
+constexpr double kSpeedMin = 0.001;    // The simulator divides by the capacity.
 constexpr double kCommitSecondsMin = 5;
 constexpr double kCommitShareMax =
     0.75;  // of the target. `gantry init` advises half, but this interval is an estimate.
@@ -68,6 +69,8 @@ class Predictor {
       for (std::size_t i = 0; i < covered_.size(); ++i) sizes_.predicted[covered_[i]] = simulated.replicas[i];
       count_late(simulated);
       doubt_late_share();
+    } else if (result_.misses_target()) {
+      doubt_late_share();
     }
     result_.set_sizes(sizes_);
     return std::move(sizes_);
@@ -104,26 +107,23 @@ class Predictor {
     }
   }
 
-  // In a slow spell, the time that the busy replicas lose counts as further messages.
-  Values covered_rates() const {
-    const double most = workload_.capacity * useful_replicas(policy_, workload_);
-    Values rates;
-    rates.reserve(covered_.size());
+  // A slow spell must slow the simulated replicas, because the scaler remembers their speed for long afterwards.
+  Load covered_load() const {
+    Load load;
     for (const std::size_t i : covered_) {
-      const double rate = model_.work[i] * load_factor_ / step_s(), speed = model_.speeds[i];
-      const double busy = rate > most * speed ? most : rate / std::max(speed, 1e-9);
-      rates.push_back(rate + busy * (1 - speed));
+      load.rates.push_back(model_.work[i] * load_factor_ / step_s());
+      load.speeds.push_back(std::max(kSpeedMin, model_.speeds[i]));
     }
-    return rates;
+    return load;
   }
 
   Simulated simulate() const {
-    return simulate_thinned(policy_, workload_, covered_rates(), result_.grid, assumptions_.target_s() * 1'000);
+    return simulate_thinned(policy_, workload_, covered_load(), result_.grid, assumptions_.target_s() * 1'000);
   }
 
   // More replicas may not help in a slow spell, so what was late in one stays late.
   void count_late(const Simulated& simulated) {
-    const Values rates = covered_rates();
+    const Values rates = covered_load().rates;
     double late = 0, late_in_spells = 0, real_share = 1;
     for (std::size_t n = 0; n < covered_.size(); ++n) {
       const std::size_t i = covered_[n];
@@ -148,7 +148,9 @@ class Predictor {
       workload_.capacity *= kSpareFactor;
       count_late(simulate());
     }
-    if (result_.misses_target() && result_.predicted->late_share > kCloseLateShare) return;
+    // To call a healthy group late, the share must exceed the error that the replay allows.
+    const double close_share = result_.real->late_share <= kLateShareMax ? kReplayErrorMax : kCloseLateShare;
+    if (result_.misses_target() && result_.predicted->late_share > close_share) return;
     if (model_.commit_interval_s > kCommitShareMax * assumptions_.target_s()) {
       result_.notes.emplace_back("Its commits are too rare for this target, which should be twice their interval.");
     } else if (result_.may_be_late) {

@@ -12,6 +12,7 @@
 #include "base/list_text.h"
 #include "base/shell_word.h"
 #include "base/words.h"
+#include "survey/thinning.h"
 
 namespace gantry::survey {
 namespace {
@@ -229,10 +230,10 @@ std::vector<std::string> basis_sentences(const Survey& survey) {
       "A group has a figure only if a replay at that rate reproduces its recorded waits.",
       "\"At least\" marks a group without a recorded backlog. Its members may be much faster; observe mode can tell.",
       "\"None proven\" does not promise an equal cost: for short, frequent batches, a delay target can cost more.",
-      fmt::format("A message is late after {}{}, and a target allows that for 1 %. Bursts shorter than {} are averaged "
-                  "away, which can hide cost and late messages.",
+      fmt::format("A message is late after {}{}, and a target allows that for 1 %. Bursts shorter than {} count as "
+                  "longer and lower ones, which can hide cost and late messages.",
                   has_pods ? "its trigger's target, or else " : "", ms_text(assumed.target_delay_ms),
-                  ms_text(longest_step_ms(survey))),
+                  ms_text(longest_step_ms(survey) / kBurstShortening)),
       fmt::format("Assumed: a {} starts in {}, and a rebalance pauses the group for {}.{}", terms_of(survey).replica,
                   ms_text(assumed.startup_ms), ms_text(assumed.rebalance_pause_ms),
                   has_pods ? "" : " One member always runs."),

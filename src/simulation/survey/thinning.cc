@@ -12,24 +12,27 @@ namespace {
 constexpr double kUnthinnedSecondsMax = 2 * 86'400;
 constexpr double kStretchSeconds = 600;  // twice the HPA's scale-down window
 constexpr std::size_t kStretchesPerStandInMax = 5;
+constexpr double kBurstFactor = 1.25;  // times the surrounding rate
 constexpr double kAlikeShare = 0.15;
 constexpr double kAlikeReplicas = 0.2;  // A difference of less work than this never matters.
 
 struct Stretch {
   std::span<const double> rates;
+  std::span<const double> speeds;
   double mean = 0;
   double peak = 0;
-  bool has_backlog = false;  // even with the most replicas
+  bool has_backlog = false;  // even with the most replicas, or a slow spell
 };
 
-std::vector<Stretch> stretches_of(const Values& rates, std::size_t length, double group_rate) {
+std::vector<Stretch> stretches_of(const Load& load, std::size_t length, double group_rate) {
   std::vector<Stretch> stretches;
   double backlog = 0;
-  for (std::size_t first = 0; first < rates.size(); first += length) {
-    const auto own = std::span(rates).subspan(first, std::min(length, rates.size() - first));
-    Stretch stretch{own, sum_of(own) / static_cast<double>(own.size()), std::ranges::max(own), backlog > 0};
-    for (const double rate : own) backlog = std::max(0.0, backlog + rate - group_rate);
-    stretch.has_backlog |= backlog > group_rate;
+  for (std::size_t first = 0; first < load.rates.size(); first += length) {
+    const auto own = std::span(load.rates).subspan(first, std::min(length, load.rates.size() - first));
+    const auto speeds = std::span(load.speeds).subspan(first, own.size());
+    Stretch stretch{own, speeds, sum_of(own) / static_cast<double>(own.size()), std::ranges::max(own), backlog > 0};
+    for (std::size_t i = 0; i < own.size(); ++i) backlog = std::max(0.0, backlog + own[i] - group_rate * speeds[i]);
+    stretch.has_backlog |= backlog > group_rate || std::ranges::min(speeds) < 1;
     stretches.push_back(stretch);
   }
   return stretches;
@@ -53,25 +56,72 @@ std::size_t alike_run(const std::vector<Stretch>& stretches, std::size_t first, 
   return count;
 }
 
-struct ThinnedLoad {
-  Values rates;
+struct ThinnedLoad : Load {
   std::vector<std::size_t> stand_ins;  // for each original step, the step of `rates` that represents it
 };
 
-ThinnedLoad thin_load(const Values& rates, const Grid& grid, double replica_rate, double group_rate) {
+ThinnedLoad thin_load(const Load& load, const Grid& grid, double replica_rate, double group_rate) {
   const std::size_t length = std::max<std::size_t>(1, grid.steps_in(kStretchSeconds));
-  const bool is_long = rates.size() > grid.steps_in(kUnthinnedSecondsMax);
-  const std::vector<Stretch> stretches = stretches_of(rates, length, group_rate);
+  const bool is_long = load.rates.size() > grid.steps_in(kUnthinnedSecondsMax);
+  const std::vector<Stretch> stretches = stretches_of(load, length, group_rate);
   ThinnedLoad thinned;
   for (std::size_t first = 0; first < stretches.size();) {
     const auto run = std::span(stretches).subspan(first, is_long ? alike_run(stretches, first, replica_rate) : 1);
-    const auto busiest = std::ranges::max(run, {}, &Stretch::mean).rates;
-    for (std::size_t i = 0; i < run.size() * busiest.size(); ++i)
-      thinned.stand_ins.push_back(thinned.rates.size() + i % busiest.size());
-    thinned.rates.insert(thinned.rates.end(), busiest.begin(), busiest.end());
+    const Stretch busiest = std::ranges::max(run, {}, &Stretch::mean);
+    for (std::size_t i = 0; i < run.size() * busiest.rates.size(); ++i)
+      thinned.stand_ins.push_back(thinned.rates.size() + i % busiest.rates.size());
+    thinned.rates.insert(thinned.rates.end(), busiest.rates.begin(), busiest.rates.end());
+    thinned.speeds.insert(thinned.speeds.end(), busiest.speeds.begin(), busiest.speeds.end());
     first += run.size();
   }
   return thinned;
+}
+
+// The rate around a step, which a burst of one or two steps does not raise.
+double surrounding_rate(const Values& rates, std::size_t step) {
+  const std::size_t first = step - std::min<std::size_t>(step, 2), last = std::min(rates.size(), step + 3);
+  Values near(rates.begin() + static_cast<std::ptrdiff_t>(first), rates.begin() + static_cast<std::ptrdiff_t>(last));
+  std::ranges::sort(near);
+  return near[near.size() / 2];
+}
+
+// What the simulator gets.
+struct TimedLoad {
+  timeseries::Series rates;
+  Values speeds;  // for each point
+};
+
+TimedLoad timed(const Load& load, const Grid& grid, bool shortens_bursts) {
+  TimedLoad result;
+  for (std::size_t step = 0; step < load.rates.size(); ++step) {
+    const auto add = [&](std::int64_t after_ms, double rate) {
+      result.rates.points.push_back({static_cast<std::int64_t>(step) * grid.step_ms + after_ms, rate});
+      result.speeds.push_back(load.speeds[step]);
+    };
+    const double rate = load.rates[step], usual = shortens_bursts ? surrounding_rate(load.rates, step) : rate;
+    if (rate > kBurstFactor * usual) {
+      add(0, usual + kBurstShortening * (rate - usual));
+      add(grid.step_ms / kBurstShortening, usual);
+    } else {
+      add(0, rate);
+    }
+  }
+  result.rates.points.push_back({std::ssize(load.rates) * grid.step_ms, load.rates.back()});
+  return result;
+}
+
+// A history cannot show whether a burst filled its step. A shorter one can make the scaler keep more replicas in
+// reserve, so the outcome that costs more counts.
+simulator::Outcome costlier_outcome(const simulator::Policy& policy, const simulator::Workload& workload,
+                                    const Load& load, const Grid& grid, double target_ms) {
+  const auto simulate = [&](const TimedLoad& one) {
+    return simulator::simulate(policy, one.rates, workload, {.target_ms = target_ms, .speeds = one.speeds});
+  };
+  const TimedLoad even = timed(load, grid, false), bursty = timed(load, grid, true);
+  simulator::Outcome outcome = simulate(even);
+  if (bursty.speeds.size() == even.speeds.size()) return outcome;
+  simulator::Outcome other = simulate(bursty);
+  return other.replica_hours > outcome.replica_hours ? std::move(other) : std::move(outcome);
 }
 
 }  // namespace
@@ -82,19 +132,17 @@ double useful_replicas(const simulator::Policy& policy, const simulator::Workloa
   return std::min(replicas_max, 1 / (workload.hot_share + (1 - workload.hot_share) / workload.partitions));
 }
 
-Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Workload& workload, const Values& rates,
+Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Workload& workload, const Load& load,
                            const Grid& grid, double target_ms) {
   const ThinnedLoad thinned =
-      thin_load(rates, grid, workload.capacity, workload.capacity * useful_replicas(policy, workload));
-  timeseries::Series load;
-  for (const double rate : thinned.rates) load.points.push_back({std::ssize(load.points) * grid.step_ms, rate});
-  load.points.push_back({std::ssize(load.points) * grid.step_ms, thinned.rates.back()});
-  const simulator::Outcome outcome = simulator::simulate(policy, load, workload, {target_ms});
+      thin_load(load, grid, workload.capacity, workload.capacity * useful_replicas(policy, workload));
+  const simulator::Outcome outcome = costlier_outcome(policy, workload, thinned, grid, target_ms);
 
   Values replicas(thinned.rates.size()), late(thinned.rates.size());
   for (std::size_t i = 0; i < replicas.size(); ++i) {
     const auto sample_at = [&](std::size_t step) {
-      return std::ranges::upper_bound(outcome.samples, load.points[step].at_ms, {}, &simulator::Sample::at_ms) - 1;
+      const std::int64_t at_ms = static_cast<std::int64_t>(step) * grid.step_ms;
+      return std::ranges::upper_bound(outcome.samples, at_ms, {}, &simulator::Sample::at_ms) - 1;
     };
     const std::span samples(sample_at(i), std::max(sample_at(i) + 1, sample_at(i + 1)));
     for (const simulator::Sample& sample : samples) {

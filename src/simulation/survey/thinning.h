@@ -1,5 +1,5 @@
 // Simulates a long load in a fraction of the time. Of several successive stretches that are alike, only the busiest is
-// simulated, and it counts for all of them. Bursts, steep changes and backlogs keep their full length.
+// simulated, and it counts for all of them. Bursts, steep changes, backlogs and slow spells keep their length.
 #pragma once
 
 #include "simulator/model.h"
@@ -7,7 +7,15 @@
 
 namespace gantry::survey {
 
+inline constexpr int kBurstShortening = 3;  // A burst may have lasted for only this part of its step.
+
 // Each has a value for every step.
+struct Load {
+  Values rates;   // messages a second
+  Values speeds;  // of the replicas, below 1 in a slow spell
+};
+
+// The same.
 struct Simulated {
   Values replicas;  // the mean
   Values late;      // the messages a second that were handled late
@@ -16,8 +24,8 @@ struct Simulated {
 // The most work that the group can do, in replicas. Its busiest partition limits that.
 double useful_replicas(const simulator::Policy& policy, const simulator::Workload& workload);
 
-// `rates` has the messages a second in each step. A load of up to two days is simulated in full.
-Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Workload& workload, const Values& rates,
+// A load of up to two days is simulated in full.
+Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Workload& workload, const Load& load,
                            const Grid& grid, double target_ms);
 
 }  // namespace gantry::survey

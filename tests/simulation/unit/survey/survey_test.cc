@@ -201,6 +201,15 @@ TEST(SurveyWaits, UncommittedWorkIsNoBacklog) {
   }
 }
 
+// The history is that of a burst of 20 s every ten minutes, whose rise the scaler would keep in reserve.
+TEST(SurveyPrediction, ABurstMayBeShorterThanItsStep) {
+  const auto saving = [](const RateByMinute& rate) { return predict(group_with(topic_with(rate)), {}).saving_share(); };
+  const auto base = [](std::size_t m) { return m % 1'440 < 120 ? 390.0 : 40; };
+  const double short_bursts = saving([&](std::size_t m) { return base(m) + (m % 10 == 0 ? 100 : 0); });
+  const double long_bursts = saving([&](std::size_t m) { return base(m) + (m % 10 < 3 ? 100 : 0); });
+  EXPECT_LT(short_bursts, long_bursts);
+}
+
 TEST(SurveyPrediction, SlowCommitsCostReplicas) {
   const auto saving = [](std::size_t commit_s) {
     GroupHistory history = twelve_members(wave, full_speed, commit_s);
