@@ -10,8 +10,8 @@ COMMIT = (ROOT / "tests/compat/last-release").read_text().strip()
 
 
 def charts(directory: pathlib.Path) -> pathlib.Path:
-    """Unpacks its charts below `directory`, and returns their folder."""
-    archive = subprocess.run(["git", "-C", ROOT, "archive", COMMIT, "deploy/helm"], capture_output=True, check=False)
+    """Unpacks its charts and manifests below `directory`, and returns the charts' folder."""
+    archive = subprocess.run(["git", "-C", ROOT, "archive", COMMIT, "deploy"], capture_output=True, check=False)
     if archive.returncode != 0:
         pytest.skip("this checkout lacks the commit of the last release")
     directory.mkdir(exist_ok=True)

@@ -1,7 +1,9 @@
 """End to end: a real Kubernetes control plane and a real KEDA, with RocketMQ brokers and our scaler. See README.md."""
 import contextlib
 import itertools
+import os
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -9,6 +11,8 @@ from harness import binaries as peers
 from harness import control_plane, keda as keda_module
 from harness import rocketmq
 from harness.names import Names
+from harness.real_cluster import RealCluster
+from harness.real_workloads import start_broker
 from harness.scaler import Scaler
 from support import gantry, java, ports, session
 
@@ -111,6 +115,20 @@ def image_root(binary, tmp_path_factory):
     options = "--binary", binary, "--output", directory / "gantry.tar", "--root", directory / "root"
     subprocess.run([gantry.ROOT / "tools/image", *options], check=True)
     return directory / "root"
+
+
+@pytest.fixture(scope="module")
+def nodes(binary, helm, image_root, tmp_path_factory):
+    """The cluster of real nodes, with a broker beside it."""
+    programs, reason = peers.node() if os.geteuid() == 0 else (None, "real nodes need root")
+    if reason:
+        pytest.skip(reason)
+    image = Path(os.environ.get("GANTRY_IMAGE", image_root.with_name("gantry.tar")))
+    with contextlib.ExitStack() as stack:
+        cluster = RealCluster(stack, programs, helm, image, tmp_path_factory.mktemp("nodes"))
+        stack.callback(start_broker(cluster, binary).stop)
+        cluster.plane.namespace("shop")
+        yield cluster
 
 
 @pytest.fixture

@@ -2,42 +2,31 @@
 
 import contextlib
 import json
-import os
-import re
 import subprocess
-from pathlib import Path
+import time
 
 import pytest
 from harness import apache_cluster
-from harness import binaries as peers
-from harness.daemon import Daemon, wait_until
-from harness.real_cluster import KEDA_NAMESPACE, VERSION, RealCluster
+from harness.daemon import wait_until
+from harness.real_cluster import KEDA_NAMESPACE, VERSION
 from harness.real_node import GATEWAY
-from harness.real_workloads import CHART, NAME_SERVER, add_idle, apply, deployment, lose, send, start_broker
-from support import gantry, last_release
+from harness.real_workloads import (
+    CHART,
+    IN_SCALER,
+    NAME_SERVER,
+    add_idle,
+    counted_load,
+    lose,
+    printed,
+    send,
+    start_consumers,
+    wait_for_replicas,
+)
+from support import gantry, last_release, prometheus_server
+from support.group_histories import Recorder, daily_wave, fixed_group, rates_of
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(900)]
 INSTALL = f"helm install gantry-scaler {CHART} -n gantry-system --create-namespace --wait"
-IN_SCALER = "kubectl -n gantry-system exec -i deploy/gantry-scaler -- gantry"
-
-
-def printed(page, containing):
-    """The page's first block of code with that text."""
-    blocks = re.findall(r"^```\w+\n(.*?)^```", (gantry.ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
-    return next(block for block in blocks if containing in block)
-
-
-@pytest.fixture(scope="module")
-def nodes(binary, helm, image_root, tmp_path_factory):
-    programs, reason = peers.node() if os.geteuid() == 0 else (None, "real nodes need root")
-    if reason:
-        pytest.skip(reason)
-    image = Path(os.environ.get("GANTRY_IMAGE", image_root.with_name("gantry.tar")))
-    with contextlib.ExitStack() as stack:
-        cluster = RealCluster(stack, programs, helm, image, tmp_path_factory.mktemp("nodes"))
-        stack.callback(start_broker(cluster, binary).stop)
-        cluster.plane.namespace("shop")
-        yield cluster
 
 
 @pytest.fixture
@@ -46,18 +35,6 @@ def cluster(nodes):
     yield nodes
     nodes.shell("kubectl delete -n shop scaledobject,deployment --all")
     nodes.shell("helm uninstall gantry-scaler -n gantry-system --ignore-not-found --wait")
-
-
-def start_consumers(cluster, group, *names):
-    send(group, 10)
-    apply(cluster, "shop", *(deployment(name, 1, group) for name in names))
-    cluster.kubectl(
-        "wait", "-n", "shop", "--for=condition=Available", "--timeout=120s", "deployment", *names, timeout_s=150
-    )
-
-
-def wait_for_replicas(cluster, namespace, name, least):
-    wait_until(lambda: cluster.replicas(namespace, name) >= least, 300, f"{least} replicas of {name}", every_s=1)
 
 
 def test_the_readme_scales_a_consumer_and_the_other_pages_follow_on(cluster):
@@ -92,6 +69,33 @@ def test_the_keda_page_notices_a_shared_group_and_mistyped_names(cluster):
     kafka = cluster.shell(f"{init} --bootstrap-server {GATEWAY}:9092 --deployment other", check=False)
     assert "refused" in kafka.stderr
     assert "networkPolicy" not in kafka.stderr
+
+
+def test_the_page_on_adoption_leads_from_a_survey_to_every_object(cluster, binary, tmp_path):
+    page, groups = "docs/autoscaling/adopt.md", ("invoices", "labels")
+    histories = [fixed_group(group, rates_of(daily_wave(14), 2), 4, 5, 4) for group in groups]
+    for history in histories:
+        history.topic = history.group
+        start_consumers(cluster, history.group, f"{history.group}-worker")
+    (cluster.home / "gantry").symlink_to(binary)
+    with prometheus_server.holding(tmp_path, Recorder("gantry", int(time.time())).record(*histories)) as url:
+
+        def follow(command):
+            block = printed(page, command).replace("http://prometheus:9090", url)
+            return cluster.shell(block.replace("--bootstrap-server kafka.kafka:9092", f"--namesrv {NAME_SERVER}"))
+
+        assert "invoices" in follow("survey.html").stdout
+        follow("helm install")
+        follow("init --all")
+        predicted = follow("shop.html").stdout
+    assert "pod-hours" in predicted
+    assert all(f"{group}-worker" in predicted for group in groups), predicted
+    follow("kubectl apply")
+    cluster.kubectl("wait", "-n", "shop", "--for=condition=Ready", "--timeout=120s", "scaledobject", "--all")
+    follow("gantry doctor")
+    send("invoices", 2_000)
+    wait_for_replicas(cluster, "shop", "invoices-worker", 2)
+    assert cluster.replicas("shop", "labels-worker") == 1
 
 
 def test_the_demo_scales(cluster):
@@ -193,28 +197,8 @@ def test_a_rolling_restart_of_the_example_cluster_loses_nothing(
             released = subprocess.check_output([gantry.ROOT / "tools/released-binary"], text=True).strip()
             apache_cluster.install_gantry(released, example_directory)
             stack.callback(apache_cluster.install_gantry, binary, example_directory)
-        client = ["-n", example, "-t", f"orders-{hook}"]
-        create = ["topic", "create", f"orders-{hook}", *client[:2]]
-        wait_until(lambda: gantry.command(*create, check=False).returncode == 0, 120, "a master")
-        wait_until(lambda: gantry.command("send", *client, check=False).returncode == 0, 120, "a replica in sync")
-        load = ["send", *client, "--rate=50", "--count=1000000", "--give-up=120s", "-o", "json"]
-        producer = Daemon("send", [binary, *load], tmp_path / "sent")
-        stack.callback(producer.kill)
-        wait_until(lambda: producer.log.read_text(), 60, "messages", watch=[producer])
-        nodes.kubectl("rollout", "restart", "-n", apache_cluster.NAMESPACE, "statefulset/broker-a")
-        nodes.kubectl("rollout", "status", "-n", apache_cluster.NAMESPACE, "statefulset/broker-a", timeout_s=600)
-        assert producer.code is None, producer.tail()
-        producer.kill()
-        assert "FailedPreStopHook" not in nodes.kubectl("get", "events", "-n", apache_cluster.NAMESPACE)
-
-        def keys(lines):
-            return {json.loads(line)["key"] for line in lines.splitlines() if re.fullmatch("{.*}", line)}
-
-        sent = keys(producer.log.read_text())
-        consumer = Daemon("consume", [binary, "consume", *client, "-g", hook, "-o", "json"], tmp_path / "got")
-        stack.callback(consumer.kill)
-        wait_until(lambda: sent <= keys(consumer.log.read_text()), 120, f"all {len(sent)} messages", every_s=1)
-        print(len(sent), "acknowledged, none lost")
+        with counted_load(example, f"orders-{hook}", tmp_path):
+            apache_cluster.roll_brokers(nodes)
 
 
 def test_the_manual_stops_the_whole_set_without_waiting_for_its_hooks(nodes, example):

@@ -68,8 +68,26 @@ def install_gantry(binary, directory):
     (directory / "rocketmq/gantry.new").replace(directory / "rocketmq/gantry")
 
 
-def start(cluster, binary, directory):
-    """Returns the name servers' addresses."""
+def roll_brokers(cluster):
+    cluster.kubectl("rollout", "restart", "-n", NAMESPACE, "statefulset/broker-a")
+    wait_for_brokers(cluster)
+
+
+def wait_for_brokers(cluster):
+    cluster.kubectl("rollout", "status", "-n", NAMESPACE, "statefulset/broker-a", timeout_s=600)
+    assert "FailedPreStopHook" not in cluster.kubectl("get", "events", "-n", NAMESPACE)
+
+
+def apply_manifests(cluster, deploy):
+    objects = list(yaml.safe_load_all(cluster.kubectl("kustomize", deploy / "rocketmq")))
+    for one in objects:
+        if one["kind"] == "StatefulSet":
+            _replace_image(one["spec"]["template"]["spec"])
+    cluster.api.apply(yaml.safe_dump_all(objects), NAMESPACE)
+
+
+def start(cluster, binary, directory, deploy=gantry.ROOT / "deploy"):
+    """Returns the name servers' addresses. `deploy` has the charts and manifests."""
     environment = os.environ | {"ROCKETMQ_VERSION": replica_cluster.NEWEST}
     cache = subprocess.check_output([java.SCRIPT, "setup"], env=environment, text=True).strip()
     home = directory / "rocketmq"
@@ -77,17 +95,13 @@ def start(cluster, binary, directory):
     install_gantry(binary, directory)
     for node in cluster.nodes:
         node.share(home, "/run/rocketmq")
-    objects = list(yaml.safe_load_all(cluster.kubectl("kustomize", gantry.ROOT / "deploy/rocketmq")))
-    for one in objects:
-        if one["kind"] == "StatefulSet":
-            _replace_image(one["spec"]["template"]["spec"])
     volumes = [_volume(cluster.nodes[number % 2], number) for number in range(6)]
     cluster.api.apply(yaml.safe_dump_all(volumes), "default")
     cluster.shell(
-        "helm install gantry-controller deploy/helm/gantry-controller -n gantry-system --create-namespace --wait "
+        f"helm install gantry-controller {deploy}/helm/gantry-controller -n gantry-system --create-namespace --wait "
         f"--set antiAffinity=preferred,image.repository={REGISTRY_IMAGE}"
     )
-    cluster.api.apply(yaml.safe_dump_all(objects), NAMESPACE)
+    apply_manifests(cluster, deploy)
     for name in ("namesrv", "broker-a"):
         cluster.kubectl("rollout", "status", "-n", NAMESPACE, f"statefulset/{name}", timeout_s=400)
     pods = (cluster.api.get(f"/api/v1/namespaces/{NAMESPACE}/pods/namesrv-{number}") for number in range(2))

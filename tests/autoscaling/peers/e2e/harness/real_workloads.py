@@ -1,6 +1,8 @@
 """A broker and workloads for the cluster of real nodes, and the measurement of a lost node."""
 
+import contextlib
 import json
+import re
 import time
 
 from support import gantry
@@ -11,6 +13,13 @@ from .real_node import GATEWAY, PAUSE_IMAGE
 
 NAME_SERVER = "rocketmq-namesrv.rocketmq:9876"
 CHART = "deploy/helm/gantry-scaler"
+IN_SCALER = "kubectl -n gantry-system exec -i deploy/gantry-scaler -- gantry"
+
+
+def printed(page, containing):
+    """The page's first block of code with that text."""
+    blocks = re.findall(r"^```\w+\n(.*?)^```", (gantry.ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
+    return next(block for block in blocks if containing in block)
 
 
 def apply(cluster, namespace, *objects):
@@ -48,6 +57,46 @@ def deployment(name, replicas, group=None):
     pod = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}}
     spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": pod}
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
+
+
+def start_consumers(cluster, group, *names):
+    send(group, 10)
+    apply(cluster, "shop", *(deployment(name, 1, group) for name in names))
+    cluster.kubectl(
+        "wait", "-n", "shop", "--for=condition=Available", "--timeout=120s", "deployment", *names, timeout_s=150
+    )
+
+
+def wait_for_replicas(cluster, namespace, name, least):
+    wait_until(lambda: cluster.replicas(namespace, name) >= least, 300, f"{least} replicas of {name}", every_s=1)
+
+
+@contextlib.contextmanager
+def counted_load(name_servers, topic, directory):
+    """Sends 50 messages a second meanwhile. Afterwards, a consumer must get every one that was acknowledged."""
+
+    def keys(log):
+        return {json.loads(line)["key"] for line in log.read_text().splitlines() if re.fullmatch("{.*}", line)}
+
+    client = ["-n", name_servers, "-t", topic]
+    wait_until(
+        lambda: gantry.command("topic", "create", topic, *client[:2], check=False).returncode == 0, 120, "a master"
+    )
+    wait_until(lambda: gantry.command("send", *client, check=False).returncode == 0, 120, "a replica in sync")
+    with contextlib.ExitStack() as stack:
+        load = ["send", *client, "--rate=50", "--count=1000000", "--give-up=120s", "-o", "json"]
+        producer = Daemon("send", [gantry.path(), *load], directory / f"{topic}.sent")
+        stack.callback(producer.kill)
+        wait_until(lambda: producer.log.read_text(), 60, "messages", watch=[producer])
+        yield
+        assert producer.code is None, producer.tail()
+        producer.kill()
+        sent = keys(producer.log)
+        consume = ["consume", *client, "-g", topic, "-o", "json"]
+        consumer = Daemon("consume", [gantry.path(), *consume], directory / f"{topic}.got")
+        stack.callback(consumer.kill)
+        wait_until(lambda: sent <= keys(consumer.log), 120, f"all {len(sent)} messages", every_s=1)
+        print(len(sent), "acknowledged, none lost")
 
 
 def scaled_object(name, minimum, kind="external", **options):
