@@ -12,8 +12,8 @@ namespace {
 
 constexpr double kSavingShareMin = 0.01;
 constexpr double kDefaultReplicasMax = 100;  // as in `gantry init`
-constexpr double kSpareFactor = 1.05;  // Members that never fell behind were not busy all the time.
-constexpr double kSpeedMin = 0.001;    // The simulator divides by the capacity.
+constexpr double kSpareFactor = 1.05;        // Members that never fell behind were not busy all the time.
+constexpr double kSpeedMin = 0.001;          // The simulator divides by the capacity.
 constexpr double kCommitSecondsMin = 5;
 constexpr double kCommitShareMax =
     0.75;  // of the target. `gantry init` advises half, but this interval is an estimate.

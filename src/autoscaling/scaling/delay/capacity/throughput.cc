@@ -13,8 +13,8 @@ using Point = OffsetHistory::Point;
 
 constexpr double kReadingAgeSeconds = 2;  // readings come from a cache
 constexpr double kMeasuredMessagesMin = 20;
-constexpr double kSaturatedShare = 0.9;  // of the work
-constexpr double kFirstSignShare = 0.3;  // the same
+constexpr double kSaturatedShare = 0.9;   // of the work
+constexpr double kFirstSignShare = 0.3;   // the same
 constexpr double kFirstSignSeconds = 10;  // twice the commit interval of Java's and librdkafka's consumers
 constexpr double kSeldomShare = 0.25;
 
