@@ -203,6 +203,9 @@ std::vector<LagAttempt> LagReader::read_commits(const std::vector<LagQuery>& que
       fail_query(i, commits[n].error());
     } else if (auto group = lay_out(queries[i], std::move(topics[n]), *commits[n], metadata); !group) {
       attempts[i] = failed_attempt(group.error());
+      // Without commits, only the description shows the topics, and a coordinator that is starting gives none.
+      if (const auto& description = descriptions_.at(queries[i].group); !description)
+        note_if_retryable(attempts[i], description.error());
     } else {
       if (!group->description) note_if_retryable(attempts[i], group->description.error());
       attempts[i].lag = std::move(group);
