@@ -71,12 +71,12 @@ class GrowingSet:
         where = "--endpoints", self.controllers.addresses
         return gantry.command("controller", *arguments, *where, timeout_s=200, check=False)
 
-    def wait_for_alert(self, is_raised: bool) -> str:
+    def wait_for_alert(self, is_raised: bool, words: str = "end earlier") -> str:
         def status() -> str:
             done = self.run("status")
             return done.stdout + done.stderr
 
-        wire.wait_until(lambda: time.sleep(1) or ("end earlier" in status()) == is_raised, 120, "the alert to change")
+        wire.wait_until(lambda: time.sleep(1) or (words in status()) == is_raised, 120, "the alert to change")
         return status()
 
 
@@ -165,8 +165,9 @@ def test_an_accepted_loss_keeps_the_alert_and_a_stop_of_both_brokers_elects_neit
     assert (done.returncode, "begin again at a lower offset on the new master" in done.stderr) == (0, True), done.stderr
     grown.wait_for_sync()
     grown.wait_for_alert(False)
-    status = grown.run("status")
-    assert f'queues of 1 topic ("mixed") end later on the slave {first.address}' in status.stdout + status.stderr
+    # The switch ends the old comparison at once, and the next one raises the new alert.
+    status = grown.wait_for_alert(True, "end later")
+    assert f'queues of 1 topic ("mixed") end later on the slave {first.address}' in status
 
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda broker: broker.terminate(120), grown.brokers))
