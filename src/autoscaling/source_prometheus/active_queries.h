@@ -21,6 +21,8 @@ class ActiveQueries {
 
   // A query that nobody reads for this long is forgotten, which also bounds the memory.
   static constexpr std::chrono::hours kKeptFor{1};
+  // An idle one is forgotten sooner, because another replica of the scaler may have seen it become active.
+  static constexpr std::chrono::minutes kIdleKeptFor{5};
 
   // Identifies what a trigger reads. An edit of its threshold during an outage must not end the hold.
   static std::size_t key_of(std::string_view object_namespace, const Options& options);
@@ -30,8 +32,25 @@ class ActiveQueries {
   bool holds(std::size_t key, const Options& options, const Result<std::optional<double>>& result,
              const std::function<triggers::Scale()>& find_scale, TimePoint now);
 
+  // Whether the answer of `holds` depends on a value from before this scaler read the query, as after a restart.
+  bool needs_history(std::size_t key, const Options& options, const Result<std::optional<double>>& result,
+                     const std::function<triggers::Scale()>& find_scale, TimePoint now) const;
+
+  // Notes the last value in the server's history, unless a reading has been noted meanwhile.
+  void note_history(std::size_t key, const Options& options, std::optional<double> last, TimePoint now);
+
  private:
-  std::unordered_map<std::size_t, TimePoint> last_read_;
+  struct Query {
+    TimePoint read_at;
+    bool is_active = false;
+
+    bool is_forgotten(TimePoint now) const { return now - read_at > (is_active ? kKeptFor : kIdleKeptFor); }
+  };
+
+  bool knows(std::size_t key, TimePoint now) const;
+  void note(std::size_t key, const Options& options, std::optional<double> value, TimePoint now);
+
+  std::unordered_map<std::size_t, Query> queries_;
 };
 
 }  // namespace gantry::source_prometheus

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/json/value_to.hpp>
 
+#include "base/json_members.h"
 #include "base/letter_case.h"
+#include "prometheus/text_reader.h"
 #include "source_prometheus/query_result.h"
 
 namespace gantry::source_prometheus {
@@ -50,6 +53,20 @@ Result<void> RangeResponse::pass_series_to(const SeriesSink& sink) const {
     sink(*labels, values->get_array());
   }
   return {};
+}
+
+std::optional<double> RangeResponse::last_value() const {
+  std::optional<double> last;
+  double last_at = 0;
+  for (const boost::json::value& series : document.at_pointer("/data/result").get_array()) {
+    const boost::json::array& samples = items_in(series, "values");
+    if (samples.empty()) continue;
+    const auto at = boost::json::try_value_to<double>(value_at(samples.back(), "/0"));
+    if (!at || *at < last_at) continue;
+    last_at = *at;
+    last = prometheus::parse_sample_value(json_string(value_at(samples.back(), "/1")));
+  }
+  return last;
 }
 
 Result<RangeResponse> parse_range_response(int status, std::string_view body) {

@@ -3,6 +3,7 @@
 
 #include <boost/json/value.hpp>
 #include <functional>
+#include <optional>
 #include <set>
 
 #include "base/error.h"
@@ -29,6 +30,9 @@ struct RangeResponse {
   std::set<std::string> warnings{};
 
   Result<void> pass_series_to(const SeriesSink& sink) const;
+
+  // The newest value of any series. Empty if there is none, or if it is no number.
+  std::optional<double> last_value() const;
 };
 
 // Errors: unavailable if the same request may succeed later, resource_exhausted if a shorter range may, and

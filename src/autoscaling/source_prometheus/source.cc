@@ -1,9 +1,11 @@
 #include "source_prometheus/source.h"
 
+#include "net/clock.h"
 #include "scrape/response_cache.h"
 #include "source_prometheus/active_queries.h"
 #include "source_prometheus/options.h"
 #include "source_prometheus/query_result.h"
+#include "source_prometheus/range_query.h"
 #include "source_prometheus/tls_context.h"
 
 namespace gantry::source_prometheus {
@@ -19,6 +21,7 @@ constexpr std::size_t kResponseBytesMax = 1 << 20;
 constexpr std::size_t kTlsContextsMax = 512;  // then the cache is cleared
 // An idle push trigger is polled ten times a second, far more often than Prometheus gets new samples.
 constexpr milliseconds kQueryIntervalMin{1'000};
+constexpr milliseconds kHistoryStep{15'000};  // As often as the HPA reads.
 
 triggers::TriggerInfo info_of(const Options& options) {
   triggers::TriggerInfo info;
@@ -70,13 +73,16 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
       if (!tls) co_return std::unexpected(tls.error());
       request.tls = std::move(*tls);
     }
-    const auto response =
-        co_await responses_->get(options.url, std::move(request), std::max(max_age, kQueryIntervalMin));
+    const auto response = co_await responses_->get(options.url, request, std::max(max_age, kQueryIntervalMin));
     Result<std::optional<double>> result;
     if (response) {
       result = parse_query_result((*response)->status, (*response)->body);
     } else {
       result = std::unexpected(response.error());
+    }
+    if (active_.needs_history(key, options, result, find_scale, std::chrono::steady_clock::now())) {
+      const std::optional<double> last = co_await last_value(options, std::move(request));
+      active_.note_history(key, options, last, std::chrono::steady_clock::now());
     }
     const bool is_held = active_.holds(key, options, result, find_scale, std::chrono::steady_clock::now());
     triggers::TriggerRead read = reading_of(options, result, is_held);
@@ -85,6 +91,16 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
   }
 
  private:
+  // Empty also if the query fails, so that a server without range queries can still scale a workload to zero.
+  awaitable<std::optional<double>> last_value(Options options, http::GetOptions request) {
+    const std::int64_t now_ms = net::unix_now_ms();
+    const TimeRange range{now_ms - milliseconds(ActiveQueries::kKeptFor).count(), now_ms, kHistoryStep.count()};
+    const auto response = co_await responses_->get(range_url(options, range), std::move(request), kQueryIntervalMin);
+    if (!response) co_return std::nullopt;
+    const auto history = parse_range_response((*response)->status, (*response)->body);
+    co_return history ? history->last_value() : std::nullopt;
+  }
+
   // Contexts are cached because only requests with the same one share a response.
   Result<std::shared_ptr<net::TlsContext>> tls_context(const TlsOptions& options) {
     if (const auto found = tls_contexts_.find(options); found != tls_contexts_.end()) return found->second;

@@ -26,10 +26,30 @@ def test_a_busy_trigger_is_unknown_until_its_series_returns(start_scaler, promet
     assert is_held(eventually(lambda: (value := scaler.value(trigger)) != 500 and str(value)))
     assert is_held(scaler.active(trigger))
     assert is_held(scaler.value(trigger | {"threshold": "50"}))
-    assert [scaler.value(opted_out), scaler.value(idle), scaler.value(trigger, namespace="other")] == [0, 0, 0]
+    assert [scaler.value(opted_out), scaler.value(idle)] == [0, 0]
 
     expose(pages, 300)
     eventually(lambda: scaler.value(trigger) == 300)
+
+
+def test_a_scaler_that_never_read_the_series_finds_it_in_the_history(start_scaler, prometheus, pages, eventually):
+    scaler, trigger = start_scaler(), prometheus.trigger(QUERY)
+    expose(pages, 700)
+    eventually(lambda: scaler.value(prometheus.trigger("sum(waiting_orders offset 16s)")) == 700)  # One step.
+    expose(pages, LOST)
+    eventually(lambda: scaler.value(prometheus.trigger(f"absent({QUERY})")) == 1)
+
+    assert is_held(scaler.value(trigger))
+    for other in ({"ignoreNullValues": "true"}, {"activationThreshold": "700"}, {"query": "sum(never_recorded)"}):
+        assert scaler.value(trigger | other) == 0
+
+    expose(pages, 300)
+    eventually(lambda: scaler.value(trigger) == 300)
+
+
+def test_a_server_without_range_queries_still_reads_zero(start_scaler, prometheus, pages):
+    pages.texts["/api/v1/query"] = json.dumps({"status": "success", "data": {"resultType": "vector", "result": []}})
+    assert start_scaler().value(prometheus.trigger(QUERY, serverAddress=f"http://{pages.address}")) == 0
 
 
 @pytest.mark.parametrize("last", [0, "NaN"])

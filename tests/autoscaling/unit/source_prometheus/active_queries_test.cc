@@ -20,6 +20,10 @@ class ActiveQueriesTest : public testing::Test {
     return queries.holds(1, options, result, [&] { return scale; }, now);
   }
 
+  bool needs_history(const QueryValue& result, const Scale& scale = {}) const {
+    return queries.needs_history(1, options, result, [&] { return scale; }, now);
+  }
+
   ActiveQueries queries;
   Options options = [] {
     Options holding;
@@ -50,6 +54,10 @@ TEST_F(ActiveQueriesTest, OnlyAnEmptyResultAfterAnActiveValueHolds) {
   }
 }
 
+TEST_F(ActiveQueriesTest, EachNamespaceHasItsOwnRecordOfAQuery) {
+  EXPECT_NE(ActiveQueries::key_of("shop", options), ActiveQueries::key_of("other", options));
+}
+
 TEST_F(ActiveQueriesTest, JobsAndEmptyWorkloadsAreNotHeld) {
   holds(6.0);
   EXPECT_FALSE(holds(kEmptyResult, {.kind = Scale::Kind::jobs}));
@@ -64,6 +72,34 @@ TEST_F(ActiveQueriesTest, TheHoldLastsAsLongAsTheQueryIsRead) {
     EXPECT_EQ(holds(result), result.has_value());
   }
   now += 2 * ActiveQueries::kKeptFor;
+  EXPECT_FALSE(holds(kEmptyResult));
+}
+
+TEST_F(ActiveQueriesTest, OnlyAnEmptyResultThatCouldBeHeldNeedsTheHistory) {
+  EXPECT_TRUE(needs_history(kEmptyResult));
+  EXPECT_FALSE(needs_history(0.0));
+  EXPECT_FALSE(needs_history(kFailedQuery));
+  EXPECT_FALSE(needs_history(kEmptyResult, {.replicas = 0}));
+  options.holds_after_activity = false;
+  EXPECT_FALSE(needs_history(kEmptyResult));
+}
+
+TEST_F(ActiveQueriesTest, TheHistoryIsReadOnceWhileTheReadingsGoOn) {
+  queries.note_history(1, options, std::nullopt, now);
+  for (int i = 0; i < 3; ++i) {
+    now += ActiveQueries::kIdleKeptFor;
+    EXPECT_FALSE(needs_history(kEmptyResult));
+    EXPECT_FALSE(holds(kEmptyResult));
+  }
+  now += 2 * ActiveQueries::kIdleKeptFor;
+  EXPECT_TRUE(needs_history(kEmptyResult));
+}
+
+TEST_F(ActiveQueriesTest, AnActiveValueInTheHistoryHoldsUnlessAReadingIsNewer) {
+  queries.note_history(1, options, 6.0, now);
+  EXPECT_TRUE(holds(kEmptyResult));
+  holds(0.0);
+  queries.note_history(1, options, 6.0, now);
   EXPECT_FALSE(holds(kEmptyResult));
 }
 
