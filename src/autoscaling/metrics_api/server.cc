@@ -135,9 +135,10 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
 
   static asio::awaitable<http::Response> serve(std::shared_ptr<Impl> self, http::Request request) {
     if (!self) co_return status(Error{Errc::cancelled, "the server stops"});
-    if (!self->proxy_known_) {
+    // The connection was opened before the front proxy's authority was known, which it may be by now.
+    if (!request.is_peer_requested) {
       http::Response later = status(Error{Errc::unavailable, "the API server's front proxy is not known yet"});
-      later.headers.emplace_back("Connection", "close");  // on this one no certificate was asked for
+      later.headers.emplace_back("Connection", "close");
       co_return later;
     }
     auto user = self->proxy_.admit(request);

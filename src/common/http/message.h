@@ -28,6 +28,7 @@ struct Request {
   std::string body;
   std::string remote;                   // "127.0.0.1:52311"
   std::optional<PeerCertificate> peer;  // the client's, if it showed one
+  bool is_peer_requested = false;       // Whether the handshake asked for that certificate.
 
   std::string_view header(std::string_view name) const;  // any case of the name; empty if missing
   std::string_view parameter(std::string_view name, std::string_view fallback = {}) const;

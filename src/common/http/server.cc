@@ -198,6 +198,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
         response = http::error(request.error());
       } else {
         request->peer = session->peer;
+        request->is_peer_requested = session->stream->is_peer_requested();
         handed_over = co_await self->answer(session, std::move(*request), response);
       }
       if (handed_over) break;

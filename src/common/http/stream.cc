@@ -72,6 +72,8 @@ void Stream::write_some(asio::const_buffer from, Done done) {
   tcp_.async_write_some(from, std::move(done));
 }
 
+bool Stream::is_peer_requested() { return tls_ && SSL_get_verify_mode(tls_->native_handle()) != SSL_VERIFY_NONE; }
+
 std::optional<PeerCertificate> Stream::peer() {
   if (!tls_) return std::nullopt;
   X509* certificate = SSL_get1_peer_certificate(tls_->native_handle());
@@ -82,7 +84,7 @@ std::optional<PeerCertificate> Stream::peer() {
   if (!names.empty()) peer.common_name = names.back();  // the last is the most specific one, as Go takes it
   peer.organizations = entries_of(subject, NID_organizationName);
   const long result = SSL_get_verify_result(tls_->native_handle());
-  if (SSL_get_verify_mode(tls_->native_handle()) == SSL_VERIFY_NONE) {
+  if (!is_peer_requested()) {
     peer.not_verified = "no authority is configured";
   } else if (!refused_.empty()) {
     peer.not_verified = refused_;

@@ -41,6 +41,7 @@ class Stream {
   boost::asio::awaitable<boost::system::error_code> connect_handshake(std::string host);
   // The client's certificate after accept_handshake(); nullopt when none was shown, or under plain TCP.
   std::optional<PeerCertificate> peer();
+  bool is_peer_requested();  // Whether this connection's handshake asks for the peer's certificate.
   // Says goodbye under TLS, so that the peer can tell the end from a cut; then closes. The caller sets the deadline.
   boost::asio::awaitable<void> shutdown();
   void close() { tcp_.close(); }

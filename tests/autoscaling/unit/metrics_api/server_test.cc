@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "http/client.h"
+#include "http/persistent_client.h"
 #include "metrics_api/front_proxy.h"
 #include "metrics_api/request.h"
 #include "source_rocketmq/source.h"
@@ -66,13 +67,21 @@ class MetricsServer : public testing::Test {
   // By the front proxy, for the HPA controller, unless told otherwise.
   http::GetResult ask(std::string path) { return ask(std::move(path), proxies.issue("front-proxy-client"), "hpa"); }
   http::GetResult ask(std::string path, net::TlsFiles files, const std::string& user) {
+    auto result = test::await(io, http::get(url_of(path), options_of(std::move(files), user)));
+    EXPECT_TRUE(result) << result.error().message;
+    return result ? *result : http::GetResult{};
+  }
+
+  std::string url_of(std::string_view path) const {
+    return fmt::format("https://localhost:{}{}", server->port(), path);
+  }
+
+  http::GetOptions options_of(net::TlsFiles files, const std::string& user) {
     files.ca_file = servers.certificate_file();
     http::GetOptions options;
     options.tls = *net::TlsContext::client(files);
     if (!user.empty()) options.headers["X-Remote-User"] = user;
-    auto result = test::await(io, http::get(fmt::format("https://localhost:{}{}", server->port(), path), options));
-    EXPECT_TRUE(result) << result.error().message;
-    return result ? *result : http::GetResult{};
+    return options;
   }
 
   void expect_status(const http::GetResult& result, int code, const std::string& reason, const std::string& words) {
@@ -269,7 +278,11 @@ TEST_F(MetricsServerWithApiServer, GivenTheFrontProxyIsNotKnownYetWhenAskedThenI
   const std::string path = std::string(kExternal);
   expect_status(ask(path), 503, "ServiceUnavailable", "not known yet");
   EXPECT_EQ(ask("/readyz", {}, "").status, 503);
-  EXPECT_EQ(ask("/livez", {}, "").status, 200);
+  http::PersistentClient early;
+  const auto ask_early = [&, options = options_of(proxies.issue("front-proxy-client"), "hpa")](const auto& target) {
+    return test::await(io, early.request(url_of(target), options)).value();
+  };
+  EXPECT_EQ(ask_early("/livez").status, 200);
   say_front_proxy();
   for (const auto& watch : open) {
     if (watch->target.find("configmaps") == std::string::npos) continue;
@@ -277,6 +290,8 @@ TEST_F(MetricsServerWithApiServer, GivenTheFrontProxyIsNotKnownYetWhenAskedThenI
   }
   ASSERT_TRUE(test::run_until(io, [&] { return ask("/readyz", {}, "").status == 200; }));
   EXPECT_EQ(ask(path).status, 200);
+  EXPECT_EQ(ask_early(path).status, 503) << "this connection was not asked for a certificate";
+  EXPECT_EQ(ask_early(path).status, 200);
   expect_status(ask(path, strangers.issue("front-proxy-client"), "admin"), 401, "Unauthorized", "does not verify");
   expect_status(ask(path, proxies.issue("other"), "admin"), 403, "Forbidden", "other");
 }

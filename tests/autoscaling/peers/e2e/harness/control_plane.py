@@ -3,7 +3,7 @@ import base64
 import json
 
 from . import certificates
-from .api import Api
+from .api import Api, ApiError
 from .binaries import MANIFESTS
 from .daemon import Daemon, wait_until
 
@@ -156,7 +156,14 @@ class ControlPlane:
 
     def api_service_is_available(self, group, version):
         service = self.api.find(f"/apis/apiregistration.k8s.io/v1/apiservices/{version}.{group}") or {}
-        return any(c["type"] == "Available" and c["status"] == "True" for c in service.get("status", {}).get("conditions", []))
+        if not any(c["type"] == "Available" and c["status"] == "True" for c in service.get("status", {}).get("conditions", [])):
+            return False
+        try:  # The aggregator's proxy learns of that status through a watch, and responds with 503 until then.
+            return self.api.find(f"/apis/{group}/{version}") is not None
+        except ApiError as error:
+            if error.status != 503:
+                raise
+            return False
 
     def namespace(self, name, runs_pods=False):
         """A namespace of a test's own, with its default service account. `runs_pods`: by a Kubelet, which the test starts."""
