@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/letter_case.h"
+#include "cli/setting_options.h"
 
 namespace gantry::cli {
 namespace {
@@ -188,8 +189,8 @@ void add_kafka_exporter_flags(CLI::App& command, const KafkaOptions& kafka, Kafk
     const std::string help = flag.help == nullptr ? "" : flag.help;
     CLI::Option* option = nullptr;
     if (flag.kind == kOnOff) {
-      const auto store = [&flags, name](std::int64_t count) { flags.switches[name] = count > 0; };
-      option = command.add_flag_function(fmt::format("--{0},!--no-{0}", name), store, help);
+      const auto store = [&flags, name](bool is_on) { flags.switches[name] = is_on; };
+      option = add_switch(command, fmt::format("--{0},!--no-{0}", name), store, help);
     } else {
       // Charts write an empty value as `--flag=`, which must not take the next argument.
       const auto store = [&flags, name](const std::string& value) { flags.values[name] = value; };

@@ -15,11 +15,11 @@ struct OptionMaker {
   std::string flag, help;
 
   CLI::Option* operator()(const settings::Switch& value) const {
-    const auto store = [value](std::int64_t count) {
-      if (count > 0) return value.set();
+    const auto store = [value](bool is_on) {
+      if (is_on) return value.set();
       if (value.clear) value.clear();
     };
-    return command.add_flag_function(flag, store, help)->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+    return add_switch(command, flag, store, help)->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   }
   CLI::Option* operator()(const settings::Text& value) const {
     CLI::Option* option = add<std::string>(value.set)->default_str(value.default_text);
@@ -70,6 +70,12 @@ std::string long_name(const settings::Setting& setting) {
 }
 
 }  // namespace
+
+CLI::Option* add_switch(CLI::App& command, const std::string& names, std::function<void(bool)> store,
+                        const std::string& help) {
+  const auto store_count = [store = std::move(store)](std::int64_t count) { store(count > 0); };
+  return command.add_flag_function(names, store_count, help)->check(CLI::TypeValidator<bool>(""));
+}
 
 void add_settings(CLI::App& command, const settings::Table& table) {
   for (const settings::Setting& setting : table) {

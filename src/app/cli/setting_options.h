@@ -2,10 +2,16 @@
 #pragma once
 
 #include <CLI/App.hpp>
+#include <functional>
+#include <string>
 
 #include "settings/setting.h"
 
 namespace gantry::cli {
+
+// A flag that also takes a value, such as `=false`. A value that is no boolean is a usage error.
+CLI::Option* add_switch(CLI::App& command, const std::string& names, std::function<void(bool)> store,
+                        const std::string& help);
 
 // The options keep copies of the rows' functions. An invalid value is a usage error.
 void add_settings(CLI::App& command, const settings::Table& table);

@@ -138,6 +138,18 @@ TEST_F(Commands, GivenAMistypedOptionThenItIsNamedAndNotWhatIsMissing) {
   EXPECT_THAT(run({"consume", "--topic", "t"}).err, HasSubstr("--group is required"));
 }
 
+TEST_F(Commands, GivenASwitchWithAMistypedValueThenBothAreNamed) {
+  const Ended ended = run({"proxy", "--check", "--acl=flase"});
+  EXPECT_EQ(ended.code, 2);
+  EXPECT_THAT(ended.err, testing::AllOf(HasSubstr("--acl"), HasSubstr("flase")));
+}
+
+TEST_F(Commands, GivenAGroupThatIsBothOrderlyAndUnorderedThenTheProxysCheckFails) {
+  const Ended ended = run({"proxy", "--check", "--pull-via-pop-orderly=g", "--pull-via-pop-unordered=g"});
+  EXPECT_NE(ended.code, 0);
+  EXPECT_THAT(ended.err, HasSubstr("contradicts"));
+}
+
 TEST_F(Commands, GivenASenderWhenInterruptedThenItSaysHowManyItSent) {
   auto sender = start({"send", "--topic", "orders", "--count", "10000000"});
   ASSERT_TRUE(eventually([&] { return run({"topic", "describe", "orders"}).code == 0; }));

@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/json_members.h"
+#include "cli/setting_options.h"
 #include "controller/elections/planned_switches.h"
 #include "wire/gantry_codes.h"
 
@@ -46,8 +47,8 @@ std::vector<std::string> losses_in(const Result<json::value>& response) {
 }  // namespace
 
 CLI::Option* add_abort_on_loss(CLI::App& command, AbortOnLoss& abort_on_loss) {
-  return command.add_flag_function(
-      "--abort-on-loss", [&abort_on_loss](std::int64_t count) { abort_on_loss = count > 0; },
+  return add_switch(
+      command, "--abort-on-loss", [&abort_on_loss](bool is_on) { abort_on_loss = is_on; },
       "also refuse a switch that cannot be checked. By default, only a known loss is refused; --abort-on-loss=false "
       "accepts that too");
 }
