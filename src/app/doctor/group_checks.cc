@@ -13,15 +13,20 @@ constexpr std::chrono::milliseconds kCheckTimePerGroup{100};
 std::optional<Findings::State> state_of_unchecked(const Error& error) {
   if (error.code == Errc::timeout || error.code == Errc::unavailable) return Findings::State::failed;
   if (error.code == Errc::permission_denied || error.code == Errc::unauthenticated) return Findings::State::warning;
+  if (error.code == Errc::corrupt) return Findings::State::warning;
   return std::nullopt;
+}
+
+const char* remedy_for(const Error& error) {
+  if (error.code == Errc::corrupt) return "check these groups with mqadmin, and report the broker's version as a bug";
+  return state_of_unchecked(error) == Findings::State::failed ? "run this check again when the brokers respond in time"
+                                                              : "use an administrator's --access-key and --secret-key";
 }
 
 void add_unchecked(const std::string& what, const Error& error, Findings& findings) {
   const auto state = state_of_unchecked(error);
   if (!state) return;
-  findings.add(*state, "consumer groups", fmt::format("not checked: {}: {}", what, error.message),
-               *state == Findings::State::failed ? "run this check again when the brokers respond in time"
-                                                 : "use an administrator's --access-key and --secret-key");
+  findings.add(*state, "consumer groups", fmt::format("not checked: {}: {}", what, error.message), remedy_for(error));
 }
 
 // Returns the first error.

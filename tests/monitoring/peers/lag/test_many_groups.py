@@ -118,6 +118,7 @@ def test_doctor_checks_every_group(namesrv, relay):
         (GET_CONSUMER_CONNECTION_LIST, "silent", 1, "failed"),
         (GET_CONSUME_STATS, "silent", 1, "failed"),
         (GET_ALL_CONSUMER_OFFSET, "denied", 0, "warning"),
+        (GET_ALL_CONSUMER_OFFSET, "garbled", 0, "warning"),
         (GET_CONSUMER_CONNECTION_LIST, "denied", 0, "warning"),
     ],
 )
