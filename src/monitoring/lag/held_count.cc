@@ -36,7 +36,6 @@ class HeldCount {
   }
 
   void add(const MemberState& member, const std::string& topic) {
-    if (member.failure && member.failure->cause == rocketmq::NoReport::Cause::disconnected) return;
     const auto stated = member.report ? held_in(*member.report->info, topic) : std::nullopt;
     if (member.report && !stated) {
       ++held_.uncounted;

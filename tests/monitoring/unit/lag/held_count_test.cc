@@ -59,6 +59,19 @@ TEST_F(HeldCountTest, AFrozenMemberCountsWithItsLastReportThenIsAGapAndAtLastAGu
   EXPECT_EQ(guess_missing(idle), 0) << "the broker has taken back whatever it held";
 }
 
+TEST_F(HeldCountTest, AMemberThatLeavesAfterTheBrokerListedItIsNotTakenToHoldNothing) {
+  report("replaced", 40);
+  fail_with("replaced", ReportCause::disconnected);
+  EXPECT_EQ(read(100).messages(), 40);
+
+  group_.members.clear();
+  fail_with("never reported", ReportCause::disconnected);
+  EXPECT_EQ(read(100).gap.value().kind, Gap::Kind::reports);
+
+  group_.members.clear();
+  EXPECT_FALSE(read(0).gap) << "the gap ends when the broker no longer lists the member";
+}
+
 TEST_F(HeldCountTest, ASilentMemberOfABusyGroupHoldsAsManyAsTheOthers) {
   fail_with("silent", ReportCause::unresponsive);
   for (int i = 1; i <= 40; ++i) {
