@@ -54,9 +54,7 @@ class Proxy::Impl {
     } else if (auto used = config_.xds ? use_xds() : use(config_.mesh); !used) {
       return used;
     }
-    auto filters = make_filters({io_, scope_, config_, clusters_, addresses_, converted_groups_, access_.get()});
-    if (!filters) return std::unexpected(filters.error());
-    filters_.factories = std::move(*filters);
+    filters_.factories = make_filters({io_, scope_, config_, clusters_, addresses_, converted_groups_, access_.get()});
     if (auto listening = listeners_.start(); !listening) return listening;
     if (auto listening = grpc_.start(io_, config_, connections_, access_.get()); !listening) return listening;
     if (!key_files_.is_empty()) reload_keys();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
+#include "base/json_members.h"
 #include "http/metrics_response.h"
 #include "prometheus/text_writer.h"
 #include "rpc/call_counts.h"
@@ -16,8 +17,6 @@ using prometheus::SeriesType;
 
 constexpr std::size_t kMetricsBytesMax = 1 << 20;
 
-json::value string_or_null(const std::string& text) { return text.empty() ? json::value() : json::value(text); }
-
 std::int64_t age_s(const AdsService::Stream& stream) {
   return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - stream.opened_at).count();
 }
@@ -30,14 +29,14 @@ json::object proxy_json(const AdsService::Stream& stream) {
                                               {"version", subscriptions.version()},
                                               {"subscribed", subscriptions.size()},
                                               {"pending", subscriptions.pending()},
-                                              {"error", string_or_null(subscriptions.error())}};
+                                              {"error", text_or_null(subscriptions.error())}};
   }
   const Node& node = stream.session.node();
-  return {{"node", string_or_null(node.id)},
-          {"nodeCluster", string_or_null(node.cluster)},
-          {"userAgent", string_or_null(node.user_agent)},
+  return {{"node", text_or_null(node.id)},
+          {"nodeCluster", text_or_null(node.cluster)},
+          {"userAgent", text_or_null(node.user_agent)},
           {"address", stream.call->peer().address},
-          {"certificate", string_or_null(stream.call->peer().common_name)},
+          {"certificate", text_or_null(stream.call->peer().common_name)},
           {"protocol", to_string(stream.session.protocol())},
           {"connectedSeconds", age_s(stream)},
           {"resources", std::move(resources)}};
@@ -64,12 +63,11 @@ http::Response clusters(const AdminSources& sources) {
     }
     list.push_back(json::object{{"name", poller->name()},
                                 {"nameServers", json::array(servers.addresses().begin(), servers.addresses().end())},
-                                {"error", string_or_null(servers.error())},
-                                {"disagreement", string_or_null(rocketmq::summarize(servers.disagreements()))},
+                                {"error", text_or_null(servers.error())},
+                                {"disagreement", text_or_null(rocketmq::summarize(servers.disagreements()))},
                                 {"brokers", std::move(brokers)}});
   }
-  return http::json(
-      json::object{{"clusters", std::move(list)}, {"configError", string_or_null(sources.config_error())}});
+  return http::json(json::object{{"clusters", std::move(list)}, {"configError", text_or_null(sources.config_error())}});
 }
 
 // A replica stays ready through an outage of the name servers, because it still serves the known routes.

@@ -1,6 +1,6 @@
 #include "proxy/admin/admin_json.h"
 
-#include "proxy/telemetry/text_or_null.h"
+#include "base/json_members.h"
 #include "proxy/admin/xds_view.h"
 
 namespace gantry::proxy {

@@ -3,8 +3,8 @@
 #include <boost/json/object.hpp>
 #include <functional>
 
+#include "base/json_members.h"
 #include "base/utf8.h"
-#include "proxy/telemetry/text_or_null.h"
 
 namespace gantry::proxy {
 

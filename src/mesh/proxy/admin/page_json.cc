@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/letter_case.h"
-#include "proxy/telemetry/text_or_null.h"
+#include "base/json_members.h"
 #include "proxy/admin/converted_groups_view.h"
 #include "proxy/admin/xds_view.h"
 #include "wire/code_names.h"

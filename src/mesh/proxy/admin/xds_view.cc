@@ -6,7 +6,7 @@
 #include <map>
 #include <ranges>
 
-#include "proxy/telemetry/text_or_null.h"
+#include "base/json_members.h"
 #include "queueing/topic_names.h"
 
 namespace gantry::proxy {

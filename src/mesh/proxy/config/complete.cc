@@ -111,6 +111,10 @@ Result<void> complete(Config& config) {
     return fail(Errc::invalid_argument,
                 "--keep-store-hosts lets clients send a canary's failed messages to the production group: remove it, "
                 "or change the group in the application instead of --consumer-group");
+  for (const std::string& group : config.pull_via_pop.orderly_groups) {
+    if (config.pull_via_pop.unordered_groups.contains(group))
+      return fail(Errc::invalid_argument, "--pull-via-pop-orderly {0} contradicts --pull-via-pop-unordered {0}", group);
+  }
   if (config.upstream_tls)
     config.upstream_tls->advice =
         "--upstream-tls-ca FILE names the authority to trust; --upstream-tls-insecure accepts any certificate, for a "

@@ -2,12 +2,8 @@
 
 namespace gantry::proxy {
 
-Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environment) {
+std::vector<FilterFactory> make_filters(const FilterEnvironment& environment) {
   const Config& config = environment.config;
-  for (const std::string& group : config.pull_via_pop.orderly_groups) {
-    if (config.pull_via_pop.unordered_groups.contains(group))
-      return fail(Errc::invalid_argument, "--pull-via-pop-orderly {0} contradicts --pull-via-pop-unordered {0}", group);
-  }
   std::vector<FilterFactory> filters;
   filters.push_back(offset_query_filter());
   filters.push_back(send_back_failure_filter(environment.scope));

@@ -27,8 +27,8 @@ struct FilterEnvironment {
   AccessControl* access = nullptr;  // Null unless Config::checks_access().
 };
 
-// The filters that the configuration enables, from the client's side to the brokers'. An error stops the start-up.
-Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environment);
+// The filters that the configuration enables, from the client's side to the brokers'.
+std::vector<FilterFactory> make_filters(const FilterEnvironment& environment);
 
 // Each is defined in the file of its name.
 FilterFactory authentication_filter(const FilterEnvironment& environment);

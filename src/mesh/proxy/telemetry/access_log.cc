@@ -10,7 +10,7 @@
 #include "base/json_text.h"
 #include "net/clock.h"
 #include "proxy/protocol/request_table.h"
-#include "proxy/telemetry/text_or_null.h"
+#include "base/json_members.h"
 #include "proxy/telemetry/traffic.h"
 #include "remoting/workload.h"
 #include "wire/code_names.h"
