@@ -17,6 +17,8 @@ AGE_ERROR_S = 15
 # The scaler reuses a reading for 2 s, and the exporter serves a cycle for a minute after its end.
 READING_AGE_S = {"scaler": 5, "exporter": 75, "commands": 0}
 REPORT_AGE_S = 30
+# The scaler reads the topics that no trigger names at every second poll of the HPA.
+UNNAMED_TOPIC_AGE_S = 30
 # If a busy machine holds up the stand-ins for this long, a request can time out. The reading may then be incomplete.
 STALL_S = {"scaler": 1, "exporter": 5, "commands": 1}
 RECOVERY_S = 15
@@ -61,6 +63,8 @@ class Judged:
         self.faults = [it for it in fleet.faults if it.start <= reading.end and self.since <= _recovered_at(it)]
         if has_old_reports:
             self.high += sum(self.held_by_frozen_members(it) for it in self.faults if it.kind == "frozen-pods")
+        if self.may_keep_one_replica():
+            self.high = max(self.high, 1)
         stalled_s = (end - start for start, end in stalls if start <= reading.end and self.since <= end)
         self.is_stalled = sum(stalled_s) >= STALL_S[reading.reader]
         is_concerned = self.is_stalled or any(fault.concerns(self.group) for fault in self.faults)
@@ -87,6 +91,13 @@ class Judged:
         """While the broker still reports a delivery rate, a sample cannot rule out one message of each topic."""
         may_hide_one = self.group.is_filtered and self.group.delivery_rate(self.since - REPORT_AGE_S) > 0
         return len(self.reading.topics) if may_hide_one else 0
+
+    def may_keep_one_replica(self):
+        """The scaler counts 1 while its last reading of a topic that the trigger does not name has a backlog."""
+        if self.reading.reader != "scaler" or len(self.group.trigger.topics) == len(self.group.topics):
+            return False
+        read_at = self.since - UNNAMED_TOPIC_AGE_S - (REPORT_AGE_S if self.group.uses_pop else 0)
+        return self.group.lag(read_at) > 0
 
     def true_range(self, truth, since):
         """Every load only rises or only falls, so the two ends of the period have the extremes."""

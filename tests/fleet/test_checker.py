@@ -24,6 +24,8 @@ BEHIND = dataclasses.replace(BUSY, wait_s=90)
 SLOWING = dataclasses.replace(BUSY, slows_at=-10)  # 32 messages wait, and the members hold 8 instead of 40.
 IDLE = dataclasses.replace(BUSY, queue=Queue(1, math.inf, 0))
 SIZED = dataclasses.replace(BUSY, trigger=Trigger(("t",), 20, has_delay_target=True))
+STOPPED = dataclasses.replace(BUSY, queue=Queue(1, -600, -55))
+PARTLY_NAMED = dataclasses.replace(STOPPED, topics=("t", "u"))
 WAKING = dataclasses.replace(BUSY, members=(), queue=Queue(1, 50, math.inf))
 
 
@@ -48,6 +50,10 @@ CASES = {
     "old reports beside new offsets": (SLOWING, (), said(72), ""),
     "more than old reports explain": (SLOWING, (), said(110), "high"),
     "a command has no old reports": (SLOWING, (), said(72, reader="commands"), "high"),
+    "one replica for an unnamed topic's recent backlog": (PARTLY_NAMED, (), said(1), ""),
+    "more than one for that backlog": (PARTLY_NAMED, (), said(2), "high"),
+    "one long after that backlog": (PARTLY_NAMED, (), said(0, 0, 0, 1), "high"),
+    "one without an unnamed topic": (STOPPED, (), said(1), "high"),
     "no fault excuses a wrong value": (BUSY, (DEAD,), said(4), "low"),
     "a bound that keeps the size": (BUSY, (), at_least(80), ""),
     "a bound that shrinks": (BUSY, (), at_least(4), "low"),
