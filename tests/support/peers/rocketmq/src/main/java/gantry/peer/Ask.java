@@ -41,6 +41,7 @@ final class Ask {
             under_way.incrementAndGet();
             producer.request(new Message(scenario.topic(), text.getBytes(StandardCharsets.UTF_8)), new RequestCallback() {
                 @Override public void onSuccess(Message reply) {
+                    if (reply == null) return; // Client 5.3.3 also calls this when the broker has stored the request.
                     under_way.decrementAndGet();
                     scenario.event("delivered", replies.incrementAndGet(), text);
                 }
