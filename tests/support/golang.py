@@ -5,11 +5,12 @@ import pathlib
 import shutil
 import subprocess
 
-from . import gantry
+from . import gantry, time_limit
 
 HERE = pathlib.Path(__file__).resolve().parent / "peers" / "rocketmq-go"
 
 
+@time_limit.paused()
 def setup(directory, timeout_s=300):
     """(program, None), or (None, why it cannot run here). Fetches the client on the first run."""
     if not shutil.which("go"):
@@ -34,6 +35,7 @@ def run(program, namesrv, prefix, kinds, timeout_s=70):
 
 
 @functools.cache
+@time_limit.paused()
 def build(name):
     """Builds the program in that subfolder of the client's module."""
     path = gantry.ROOT / "build" / f"go-{name}"

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 
+from . import time_limit
 from .process import Process
 
 SOURCES = pathlib.Path(__file__).resolve().parent / "peers" / "rocketmq-grpc"
@@ -31,6 +32,7 @@ def _cached(name, fill, *inputs):
     return target
 
 
+@time_limit.paused()
 def _run(*command, **options):
     done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=900, check=False, **options)
     assert done.returncode == 0, f"{command}\n{done.stdout[-3000:]}\n{done.stderr[-3000:]}"

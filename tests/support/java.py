@@ -6,6 +6,7 @@ import pathlib
 import subprocess
 import threading
 
+from . import time_limit
 from .process import PeerDidNotStart, Process
 
 SCRIPT = pathlib.Path(__file__).resolve().parent / "peers" / "rocketmq" / "rocketmq"
@@ -16,6 +17,7 @@ def _environment(version, env=None):
     return {**os.environ, **({"ROCKETMQ_VERSION": version} if version else {}), **(env or {})}
 
 
+@time_limit.paused()
 def setup(timeout_s=600, version=None):
     """None when the peer can run here, else the reason why it cannot. Fetches the jars on the first run."""
     done = subprocess.run([SCRIPT, "setup"], capture_output=True, text=True, timeout=timeout_s, env=_environment(version))
@@ -58,6 +60,7 @@ def mqadmin(directory, *arguments, timeout_s=60, version=None):
     return done.stdout + done.stderr
 
 
+@time_limit.paused()
 def build(source, version=None, env=None):
     """Compiles a program for program(). The first call downloads the client, which a network namespace cannot do."""
     env = _environment(version, env)

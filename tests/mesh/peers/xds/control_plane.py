@@ -11,7 +11,7 @@ import threading
 import urllib.error
 import urllib.request
 
-from support import gantry, ports, wire
+from support import gantry, ports, time_limit, wire
 from support.codes import GET_BROKER_CLUSTER_INFO
 from support.process import Process
 
@@ -34,6 +34,7 @@ def http_get(address, path):
         return response.status, response.read().decode()
 
 
+@time_limit.paused()
 def build_adstool(directory, optimized=False):
     """Unoptimized, it shares Go's build cache with the stock server."""
     flags = ["-trimpath", "-buildvcs=false", *([] if optimized else ["-gcflags=all=-N -l"])]

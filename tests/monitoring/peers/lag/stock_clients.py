@@ -6,12 +6,14 @@ import os
 import pathlib
 import subprocess
 
+from support import time_limit
 from support.process import Process
 
 SOURCES = pathlib.Path(__file__).resolve().parent / "clients"
 QUICK_START = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
 
 
+@time_limit.paused()
 def class_path():
     pom, source = SOURCES / "pom.xml", SOURCES / "Clients.java"
     checksum = hashlib.sha256(pom.read_bytes() + source.read_bytes()).hexdigest()[:12]
