@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0-dev"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   podSelector:
     matchLabels:
@@ -55,7 +55,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0-dev"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -73,7 +73,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0-dev"
+    app.kubernetes.io/version: "0.10.0"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -86,7 +86,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0-dev"
+    app.kubernetes.io/version: "0.10.0"
 data:
   mesh.yaml: |
     clusters:
@@ -102,7 +102,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0-dev"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   type: ClusterIP
   selector:
@@ -124,7 +124,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0-dev"
+    app.kubernetes.io/version: "0.10.0"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0-dev"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   replicas: 2
   selector:
@@ -165,7 +165,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.10.0-dev"
+        app.kubernetes.io/version: "0.10.0"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -189,7 +189,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.10.0-dev"
+          image: "gantry:0.10.0"
           imagePullPolicy: IfNotPresent
           args:
             - proxy
