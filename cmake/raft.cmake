@@ -10,8 +10,8 @@ if(GANTRY_CARGO AND GANTRY_RUSTC)
   execute_process(COMMAND ${GANTRY_CARGO} --version OUTPUT_VARIABLE cargo_version ERROR_QUIET)
   string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" cargo_version "0 ${cargo_version}")
 endif()
-if(NOT cargo_version VERSION_GREATER_EQUAL 1.88)
-  message(FATAL_ERROR "Rust 1.88 or newer is needed to build the consensus core (src/failover/raft/core): run tools/setup, "
+if(NOT cargo_version VERSION_GREATER_EQUAL 1.96)
+  message(FATAL_ERROR "Rust 1.96 or newer is needed to build the consensus core (src/failover/raft/core): run tools/setup, "
                       "or put a newer cargo and rustc on the PATH. "
                       "Found: ${GANTRY_CARGO} ${cargo_version}")
 endif()

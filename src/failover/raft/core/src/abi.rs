@@ -33,7 +33,7 @@ impl Slice {
     /// # Safety
     /// The memory that the slice names must live and stay unchanged for 'a.
     pub unsafe fn bytes<'a>(self) -> &'a [u8] {
-        array(self.data, self.size)
+        unsafe { array(self.data, self.size) }
     }
 }
 
@@ -45,7 +45,7 @@ pub unsafe fn array<'a, T>(data: *const T, size: usize) -> &'a [T] {
     if size == 0 || data.is_null() {
         &[]
     } else {
-        std::slice::from_raw_parts(data, size)
+        unsafe { std::slice::from_raw_parts(data, size) }
     }
 }
 

@@ -38,7 +38,7 @@ pub fn contain<T>(action: impl FnOnce() -> T) -> Result<T, String> {
 /// # Safety
 /// `node` is null or came from `Box::into_raw` and is used by no other thread meanwhile.
 pub unsafe fn on_node(node: *mut Node, action: impl FnOnce(&mut Node) -> Code) -> Code {
-    let Some(node) = node.as_mut() else { return Code::Invalid };
+    let Some(node) = (unsafe { node.as_mut() }) else { return Code::Invalid };
     if node.poisoned {
         return Code::Failed;
     }

@@ -29,8 +29,8 @@ pub struct Node {
 /// The arrays of `view` are readable.
 unsafe fn members_of(view: &MembersView) -> ConfState {
     let mut members = ConfState::default();
-    members.set_voters(array(view.voters, view.voters_size).to_vec());
-    members.set_learners(array(view.learners, view.learners_size).to_vec());
+    members.set_voters(unsafe { array(view.voters, view.voters_size) }.to_vec());
+    members.set_learners(unsafe { array(view.learners, view.learners_size) }.to_vec());
     members
 }
 
@@ -64,7 +64,7 @@ impl Node {
         // the commit index is saved lazily: what is applied or cut off was committed whatever it says
         hard_state.commit = view.hard_state.commit.max(view.applied).max(view.truncated_index);
         let truncated = Position { index: view.truncated_index, term: view.truncated_term };
-        let members = members_of(&view.members);
+        let members = unsafe { members_of(&view.members) };
         let mut log = Log::new(*callbacks, hard_state, members, truncated, view.last_index, view.cached_bytes_max);
         log.warm().map_err(|e| e.to_string())?;
         let config = core_config(view);
@@ -137,7 +137,7 @@ impl Node {
             if (at.index, at.term) != (snapshot.index, snapshot.term) {
                 return self.fail(Code::Invalid, "a message and a snapshot that do not belong together");
             }
-            at.set_conf_state(members_of(&snapshot.members));
+            at.set_conf_state(unsafe { members_of(&snapshot.members) });
         }
         *from = message.from;
         if self.holds_vote(&message) {
