@@ -1,6 +1,17 @@
 # `make install` installs the binary; `make deb` also what a Debian system runs it by: units, their user, configuration.
 install(TARGETS gantry RUNTIME DESTINATION bin COMPONENT program)
 
+# Debian's libstdc++ is older than the compiler's, so the package has its own, where the portable release has it too.
+set_target_properties(gantry PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/gantry" INSTALL_RPATH_USE_LINK_PATH ON
+                                        BUILD_WITH_INSTALL_RPATH ON)
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so.6 OUTPUT_VARIABLE runtime
+                OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+set(stripped_runtime ${PROJECT_BINARY_DIR}/generated/libstdc++.so.6)
+install(CODE "execute_process(COMMAND \"${CMAKE_STRIP}\" --strip-unneeded -o \"${stripped_runtime}\" \"${runtime}\"
+                              COMMAND_ERROR_IS_FATAL ANY)"
+        COMPONENT system EXCLUDE_FROM_ALL)
+install(FILES ${stripped_runtime} DESTINATION lib/gantry COMPONENT system EXCLUDE_FROM_ALL)
+
 set(deploy ${PROJECT_SOURCE_DIR}/deploy)
 
 # Installs what `gantry ARGN` prints as share/DIRECTORY/NAME.

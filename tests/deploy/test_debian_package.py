@@ -49,9 +49,18 @@ def test_GivenThePackage_WhenItsControlIsRead_ThenItNeedsWhatTheBinaryIsLinkedWi
 
     assert field(package, "Package") == "gantry"
     assert re.fullmatch(r"[^<>]+ <[^<>@]+@[^<>@]+>", field(package, "Maintainer"))
-    for name in ("libc6", "libssl3", "librocksdb", "libstdc++6", "ca-certificates", "systemd-standalone-sysusers"):
+    for name in ("libc6", "libssl3", "librocksdb", "ca-certificates", "systemd-standalone-sysusers"):
         assert name in depends
     assert int(field(package, "Installed-Size")) < 60_000
+
+
+def test_binary_starts_with_only_the_libraries_of_debian_and_the_package(unpacked):
+    binary = unpacked[0] / "usr/bin/gantry"
+    linker = re.search(r"^\s*(/\S+) \(", run("ldd", binary), re.M)[1]
+
+    # The linker's cache would also have the libraries of this machine's compiler.
+    assert run(linker, "--inhibit-cache", binary, "version", env={}).startswith("gantry ")
+    assert f"libstdc++.so.6 => {unpacked[0]}/" in run("ldd", binary)
 
 
 def test_GivenThePackage_WhenItsFilesAreListed_ThenTheyAreRootsAndWhereDebianWantsThem(package):
