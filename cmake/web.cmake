@@ -4,8 +4,7 @@
 find_program(GANTRY_NODE NAMES node nodejs)
 find_program(GANTRY_NPM npm)
 if(NOT GANTRY_NODE OR NOT GANTRY_NPM)
-  message(FATAL_ERROR "node and npm are needed to build the page: install the Debian packages nodejs and npm "
-                      "(Node 18 or newer)")
+  message(FATAL_ERROR "Node.js 26 or newer and npm are needed to build the pages: put them on the PATH")
 endif()
 
 set(web_source ${PROJECT_SOURCE_DIR}/web)

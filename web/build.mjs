@@ -2,7 +2,7 @@
 // PAGE.css of each role that has one.
 //
 //   node build.mjs [--out DIR]      the pages (default: dist)
-//   node build.mjs --tests DIR      the unit tests, bundled for `node --test` (Node 18 cannot run TypeScript itself)
+//   node build.mjs --tests DIR      the unit tests, bundled for `node --test` (Node cannot run JSX itself)
 //
 // GANTRY_NODE_MODULES names the node_modules to use when they are not beside this file (CMake keeps them in the build
 // tree, so that a build writes nothing into the sources).
@@ -42,7 +42,7 @@ if (tests) {
     outExtension: { '.js': '.mjs' },
     format: 'esm',
     platform: 'node',
-    target: 'node18',
+    target: 'node26',
     sourcemap: 'inline',
   });
 } else {
