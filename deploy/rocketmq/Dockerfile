@@ -1,5 +1,6 @@
 # Apache's release archive with Gantry's in it, for the brokers' hook and readiness check. After `make dist`:
 #   docker build -f deploy/rocketmq/Dockerfile -t registry.example.com/rocketmq-with-gantry:5.5.1 build/dist
+# Apache's start scripts pass -XX:-UseBiasedLocking, with which Java 25 does not start.
 FROM eclipse-temurin:17-jdk AS unpack
 ARG VERSION=5.5.1
 ARG ARCHIVE=https://archive.apache.org/dist/rocketmq/$VERSION/rocketmq-all-$VERSION-bin-release.zip

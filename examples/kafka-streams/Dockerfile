@@ -1,9 +1,9 @@
 # The example application with the JMX exporter:  docker build -t word-count:1 examples/kafka-streams
-FROM maven:3.9-eclipse-temurin-17 AS build
+FROM maven:3.10-eclipse-temurin-25 AS build
 COPY app /app
 RUN mvn -q -B -f /app/pom.xml compile
 
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 COPY --from=build /app/target /opt/word-count/
 COPY word-count maven-cache.sh jmx-exporter.yaml /opt/word-count/
 # RocksDB allocates outside the heap, so the heap gets less than half of the container's memory.

@@ -11,10 +11,10 @@ die() {
 
 require_build_tools() {
   local major
-  command -v javac >/dev/null || die "JDK 17 or newer is required: run tools/setup kafka"
+  command -v javac >/dev/null || die "JDK 25 or newer is required: run tools/setup kafka"
   command -v mvn >/dev/null || die "Maven is required: run tools/setup kafka"
   major=$(javac -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')
-  [ "${major:-0}" -ge 17 ] || die "JDK 17 or newer is required, but javac is version ${major:-unknown}"
+  [ "${major:-0}" -ge 25 ] || die "JDK 25 or newer is required, but javac is version ${major:-unknown}"
 }
 
 # cached_build NAME PROJECT_DIR MAVEN_ARGUMENTS...

@@ -1,4 +1,4 @@
-// The proxy's and the controller's pages in an outage of Apache's brokers, which need JDK 17 and Maven.
+// The proxy's and the controller's pages in an outage of Apache's brokers, which need JDK 25 and Maven.
 // Variables of the environment: real.mjs.
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';

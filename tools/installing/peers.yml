@@ -4,6 +4,6 @@ channels:
   - conda-forge
   - nodefaults
 dependencies:
-  - openjdk=17.0.18
+  - openjdk=25.0.2
   - maven=3.9.16
   - git=2.56.0

@@ -1,6 +1,6 @@
 module gantry/tests/interop/rocketmq-go
 
-go 1.21
+go 1.27.0
 
 require github.com/apache/rocketmq-client-go/v2 v2.1.2
 
