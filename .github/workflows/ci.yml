@@ -24,7 +24,7 @@ jobs:
   arm64:
     runs-on: ubuntu-24.04-arm
     container:
-      image: debian:12
+      image: gcc:16
       options: --init
     timeout-minutes: 180
     steps:
@@ -51,7 +51,7 @@ jobs:
           - {architecture: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
     container:
-      image: debian:12
+      image: gcc:16
       options: --init --privileged  # The release is tested in bare file systems.
     timeout-minutes: 300
     steps:
@@ -64,11 +64,9 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: tools/publish --check "$GITHUB_REF_NAME"
         if: github.ref_type == 'tag'
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - name: Build the release, without a cache
         run: make artifacts IMAGE_REPOSITORY="ghcr.io/$GITHUB_REPOSITORY"
       - name: Test the binaries that it ships
@@ -120,6 +118,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - uses: actions/configure-pages@v5
         id: pages
       - run: make docs

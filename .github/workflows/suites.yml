@@ -16,7 +16,7 @@ jobs:
   # Fills the compiler cache, from which the other jobs get the binary in about a minute.
   build:
     runs-on: ubuntu-24.04
-    container: debian:12
+    container: gcc:16
     timeout-minutes: 60
     outputs:
       jobs: ${{ steps.plan.outputs.jobs }}
@@ -24,7 +24,7 @@ jobs:
       - name: Install what the checkout needs
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make python3 zstd
+          apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
@@ -49,7 +49,7 @@ jobs:
         include: ${{ fromJSON(needs.build.outputs.jobs) }}
     runs-on: ubuntu-24.04
     container:
-      image: debian:12
+      image: gcc:16
       options: --init --privileged  # The fault tests create namespaces and mounts.
       volumes:
         - /usr/local/lib/android:/unused/android

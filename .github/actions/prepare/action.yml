@@ -1,5 +1,5 @@
 name: Prepare
-description: Restores the compiler cache, and installs Go and micromamba. It needs a checkout.
+description: Restores the compiler cache, and installs the toolchain. It needs a checkout.
 
 inputs:
   cache:
@@ -28,10 +28,4 @@ runs:
         path: ~/ccache
         key: ccache-${{ runner.arch }}-build-${{ github.sha }}
         restore-keys: ccache-${{ runner.arch }}-build-
-    - uses: actions/setup-go@v5
-      with:
-        go-version-file: tests/autoscaling/peers/e2e/cluster/kube/go.mod
-        cache: false
-    - uses: mamba-org/setup-micromamba@v2
-      with:
-        init-shell: none
+    - uses: ./.github/actions/toolchain
