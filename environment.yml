@@ -14,8 +14,8 @@ dependencies:
   - pkg-config=0.29.2
   - patchelf=0.19.2
   - rust=1.96.0
-  - nodejs=22.22.3
-  - python=3.12.15
+  - nodejs=26.10.0
+  - python=3.15.1
   - libboost-devel=1.91.0
   - rocksdb=11.8.1
   - isa-l=2.32.1

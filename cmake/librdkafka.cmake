@@ -14,6 +14,7 @@ function(gantry_add_librdkafka)
   endif()
   set(GANTRY_RDKAFKA_SOURCE ${CMAKE_MATCH_1}/librdkafka)
 
+  set(CMAKE_POLICY_VERSION_MINIMUM 3.10)  # CMake warns of the older version that it asks for.
   set(CMAKE_POLICY_DEFAULT_CMP0077 NEW)  # These variables override its options.
   foreach(option RDKAFKA_BUILD_STATIC WITH_SSL WITH_SASL WITH_ZLIB WITH_ZSTD)
     set(${option} ON)

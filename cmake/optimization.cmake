@@ -28,7 +28,7 @@ set(GANTRY_WITHOUT_STACK_PROTECTOR gantry_wire_hot gantry_remoting_hot)
 set(GANTRY_OPTIONS_hot)
 set(GANTRY_OPTIONS_warm -O1)
 set(GANTRY_OPTIONS_cold -Og)
-# From g++ 13 on, -O2 implies these flags, and a precompiled header is rejected unless all tiers agree on them.
+# On x86-64, -O2 implies these flags, and a precompiled header is rejected unless all tiers agree on them.
 include(CheckCXXCompilerFlag)
 check_cxx_compiler_flag(-munroll-only-small-loops GANTRY_HAS_SMALL_UNROLL)
 if(GANTRY_HAS_SMALL_UNROLL)

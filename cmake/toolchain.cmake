@@ -1,4 +1,9 @@
 # Compiler flags, sanitizers, the compiler cache and the packages that everything shares.
+# tools/check-arm64 has only Debian's cross compiler, which is older.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "GCC 16 or newer is needed, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. Put a "
+                      "newer g++ on the PATH, and delete ${PROJECT_BINARY_DIR}.")
+endif()
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -32,15 +37,14 @@ add_library(gantry_flags INTERFACE)
 target_compile_options(gantry_flags INTERFACE -Wall -Wextra -Wpedantic -Werror=return-type -Wno-missing-field-initializers
                        -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # false positives of g++ 12 around coroutines and std::optional, and about types of a unity batch, which it takes for a
+  # false positives of g++ around coroutines and std::optional, and about types of a unity batch, which it takes for a
   # header: their parts are from one file; -fpch-preprocess is what ccache needs
   target_compile_options(gantry_flags INTERFACE -Wno-maybe-uninitialized -Wno-mismatched-new-delete -Wno-subobject-linkage
                          -fpch-preprocess)
+  # Debian's Abseil includes <ciso646>, which has a #warning.
+  target_compile_options(gantry_flags INTERFACE -Wno-cpp)
   # a twentieth to a tenth of the time went into collecting garbage of a compiler that ends soon anyway
   target_compile_options(gantry_flags INTERFACE --param=ggc-min-heapsize=2097152)  # KiB
-else()
-  # libstdc++ 12 hides std::expected unless the compiler reports this version of concepts.
-  target_compile_options(gantry_flags INTERFACE -D__cpp_concepts=202002L -Wno-builtin-macro-redefined)
 endif()
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   # Keeps char signed and arithmetic unfused, as on x86-64, so that parsers and scaling decisions give the same results.

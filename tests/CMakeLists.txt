@@ -99,7 +99,7 @@ foreach(group ${groups})
 endforeach()
 target_link_libraries(integration_scaler PRIVATE gantry_proto_client)  # calls it with gRPC's own client
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # false positives of g++ 12 at -O1, about strings that are moved
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # false positives of g++ at -O1, about strings that are moved
   target_compile_options(unit_replication PRIVATE -Wno-array-bounds -Wno-stringop-overflow)
   target_compile_options(unit_remoting PRIVATE -Wno-array-bounds -Wno-stringop-overflow)
 endif()

@@ -29,8 +29,7 @@ pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 
 set(FUZZ_OPTIMIZE -O1 CACHE STRING "-O0 builds faster and fuzzes more slowly")
-# clang says 201907 for concepts, and libstdc++ 12 hides std::expected below 202002 although clang 19 has all it needs
-add_compile_options(-D__cpp_concepts=202002L -Wno-builtin-macro-redefined -g1 ${FUZZ_OPTIMIZE} -fno-omit-frame-pointer -Wall -Wextra
+add_compile_options(-g1 ${FUZZ_OPTIMIZE} -fno-omit-frame-pointer -Wall -Wextra
                     -fsanitize=address,undefined -fno-sanitize-recover=undefined)
 add_link_options(-fsanitize=address,undefined)
 

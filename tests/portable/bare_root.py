@@ -8,7 +8,6 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "gantry"
-SECURITY = "bookworm-security"
 # These files and variables let the package managers reach their registries, also through a company's proxy.
 NETWORK_FILES = ("etc/hosts", "etc/resolv.conf", "usr/local/share/ca-certificates")
 NETWORK_VARIABLES = re.compile(r"(?i)(https?|no)_proxy|SSL_CERT_FILE|NODE_EXTRA_CA_CERTS|PIP_CERT|\w+_CA_BUNDLE")
@@ -49,9 +48,6 @@ class BareRoot:
     def _create(self):
         subprocess.run(["cp", "-a", _base(), self.path], check=True)
         (self.path / "var/cache/ccache").mkdir()
-        # Debian's installer and images add the security updates, which have the newer Rust. debootstrap does not.
-        mirror = (self.path / "etc/apt/sources.list").read_text().split()[1]
-        (self.path / "etc/apt/sources.list.d/security.list").write_text(f"deb {mirror}-security {SECURITY} main\n")
         for name in NETWORK_FILES:
             subprocess.run(["cp", "-RLT", f"/{name}", self.path / name], check=True)
         self._enter(0, "update-ca-certificates; useradd --create-home --uid 1000 user", 300)

@@ -1,4 +1,4 @@
-"""The README's commands in a bare root file system: with Debian's packages, and with conda as an ordinary user."""
+"""The README's commands in a bare root file system, with conda as an ordinary user."""
 
 import json
 import os
@@ -26,22 +26,35 @@ DEMOS = {
 }
 
 
-@pytest.fixture(scope="module", params=["apt", "conda"])
-def machine(request, tmp_path_factory):
+@pytest.fixture(scope="module")
+def roots(tmp_path_factory):
     """GANTRY_BARE_ROOTS names a directory that keeps the file systems, to continue after a failure."""
     if os.geteuid() != 0:
         pytest.skip("root is needed, for debootstrap")
     kept = os.environ.get("GANTRY_BARE_ROOTS")
-    path = Path(kept or tmp_path_factory.mktemp("roots")) / request.param
-    if request.param == "apt":
-        yield BareRoot(path, 0, Path(subprocess.check_output(["ccache", "-k", "cache_dir"], text=True).strip()))
-    else:
-        micromamba = shutil.which("micromamba") or pytest.skip("micromamba is not installed")
-        root = BareRoot(path, 1000, CACHE / "ccache-of-bare-root")
-        shutil.copy(micromamba, path / "usr/local/bin")
-        yield root
+    path = Path(kept or tmp_path_factory.mktemp("roots"))
+    yield path
     if not kept:
         shutil.rmtree(path)
+
+
+@pytest.fixture(scope="module")
+def machine(roots):
+    micromamba = shutil.which("micromamba") or pytest.skip("micromamba is not installed")
+    root = BareRoot(roots / "conda", 1000, CACHE / "ccache-of-bare-root")
+    shutil.copy(micromamba, root.path / "usr/local/bin")
+    return root
+
+
+def test_with_only_debians_compilers_the_way_out_is_named(roots):
+    machine = BareRoot(roots / "apt", 0, roots / "unused-ccache")
+
+    machine.run("if make run 2>errors; then exit 1; fi", 300)
+
+    errors = (machine.checkout / "errors").read_text()
+    assert re.search(r"g\+\+ 12\S* is too old: Gantry needs 16", errors)
+    assert "Install micromamba" in errors
+    assert not (machine.path / "usr/bin/cmake").exists()
 
 
 @pytest.mark.parametrize("demo", DEMOS)

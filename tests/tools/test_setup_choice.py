@@ -9,8 +9,9 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 ABSENT = "(none)"
 DEBIAN_12 = {"libboost-dev": "1.74.0.3", "libboost-json-dev": ABSENT, "cargo": "0.66.0", "rustc": "1.63.0+dfsg1-2"}
-VERSIONED_RUST = {f"{name}-{version}": version for name in ("cargo", "rustc") for version in ("1.80", "1.89", "1.91")}
-UBUNTU = {"cargo": "1.75.0", "rustc": "1.75.0", "cargo-web": ABSENT, "rustc-web": ABSENT, "cargo-1.91-doc": "1.91"}
+VERSIONED_RUST = {f"{name}-{version}": version for name in ("cargo", "rustc") for version in ("1.91", "1.96", "1.100")}
+UBUNTU = {"cargo": "1.75.0", "rustc": "1.75.0", "cargo-web": ABSENT, "rustc-web": ABSENT, "cargo-1.100-doc": "1.100"}
+COMPILERS = {"g++": "16.2.0", "cmake": "4.4.4", "node": "v26.1.0", "npm": "", "cargo": "1.100.0", "rustc": "1.100.0"}
 APT_CACHE = """
     [ -e "$HOME/updated" ] || exit 0
     [ "$1" = policy ] || exec grep -o "^$2[^ ]*" "$HOME/offered"
@@ -55,7 +56,7 @@ class System:
     ("offered", "chosen"),
     [
         (DEBIAN_12, "libboost1.81-dev libboost-json1.81-dev cargo-web rustc-web"),
-        (UBUNTU | VERSIONED_RUST, "libboost-dev libboost-json-dev cargo-1.91 rustc-1.91"),
+        (UBUNTU | VERSIONED_RUST, "libboost-dev libboost-json-dev cargo-1.100 rustc-1.100"),
         ({}, "libboost-dev libboost-json-dev cargo rustc"),
     ],
 )
@@ -67,19 +68,24 @@ def test_packages_are_chosen_by_their_versions(tmp_path, offered, chosen):
 
 def test_what_is_present_and_new_enough_is_not_installed(tmp_path):
     system = System(tmp_path, DEBIAN_12)
-    system.add("dpkg-query", "echo 'ii  libboost-dev 1.74.0.3'; echo 'hi  g++ 4:12.2.0-3'; echo 'rc  mold 1.10'")
-    (tmp_path / "rust-1.89/bin").mkdir(parents=True)
+    system.add("dpkg-query", "echo 'ii  libboost-dev 1.74.0.3'; echo 'hi  ccache 4.8'; echo 'rc  mold 1.10'")
+    system.add("g++", "echo 16.2.0")
+    system.add("cmake", "echo cmake version 3.25.1")
+    (tmp_path / "rust-1.96/bin").mkdir(parents=True)
     for program in ("cargo", "rustc"):
-        system.add(f"../rust-1.89/bin/{program}", f"echo {program} 1.89.0")
+        system.add(f"../rust-1.96/bin/{program}", f"echo {program} 1.96.0")
 
-    assert system.install("run") & {"libboost1.81-dev", "g++", "mold", "cargo-web"} == {"libboost1.81-dev", "mold"}
+    installed = system.install("run")
+
+    assert {"libboost1.81-dev", "mold", "cmake"} <= installed
+    assert not {"ccache", "g++", "cargo-web"} & installed
 
 
 def test_old_packages_are_named_and_nothing_is_installed(tmp_path):
-    done = System(tmp_path, UBUNTU | {"g++": "4:11.2.0-1ubuntu1", "mold": ABSENT}).run("setup")
+    done = System(tmp_path, UBUNTU | {"g++": "4:13.2.0-7ubuntu1", "mold": ABSENT}).run("setup")
 
     assert done.returncode == 1
-    assert "g++ 11.2.0-1ubuntu1 is too old: Gantry needs 12 or newer" in done.stderr
+    assert "g++ 13.2.0-7ubuntu1 is too old: Gantry needs 16 or newer" in done.stderr
     assert "cargo 1.75.0 is too old" in done.stderr
     assert "mold is not offered" in done.stderr
     assert "make run PRESET=portable" in done.stderr
@@ -90,11 +96,13 @@ def test_old_packages_are_named_and_nothing_is_installed(tmp_path):
     ("name", "uid", "has", "preset"),
     [
         ("ubuntu-24.04", 0, "apt", "release"),
-        ("ubuntu-24.04", 0, "apt conda", "portable"),
-        ("ubuntu-24.04", 0, "apt conda build", "release"),
-        ("debian-12", 0, "apt conda", "release"),
-        ("debian-13", 1000, "apt conda sudo", "release"),
-        ("debian-12", 1000, "apt conda", "portable"),
+        ("ubuntu-24.04", 0, "apt conda compilers", "portable"),
+        ("ubuntu-24.04", 0, "apt conda compilers build", "release"),
+        ("debian-12", 0, "apt conda compilers", "release"),
+        ("debian-12", 0, "apt conda", "portable"),
+        ("debian-12", 0, "apt conda build", "portable"),
+        ("debian-13", 1000, "apt conda compilers sudo", "release"),
+        ("debian-12", 1000, "apt conda compilers", "portable"),
         ("fedora-42", 0, "", "portable"),
     ],
 )
@@ -102,6 +110,9 @@ def test_default_toolchain(tmp_path, name, uid, has, preset):
     system = System(tmp_path, {}, name, uid)
     for program in {"conda", "sudo"} & set(has.split()):
         system.add(program)
+    if "compilers" in has:
+        for program, version in COMPILERS.items():
+            system.add(program, f"echo {version}")
     if "apt" not in has:
         (tmp_path / "bin/apt-get").unlink()
     if "build" in has:

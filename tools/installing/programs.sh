@@ -10,11 +10,13 @@ prints_at_least() {
   output=$("${@:2}" 2>/dev/null) && [[ $output =~ [0-9]+(\.[0-9]+)* ]] && is_at_least "${BASH_REMATCH[0]}" "$1"
 }
 
-has_node() { command -v npm >/dev/null && prints_at_least 18 node --version; }
-has_jdk() { prints_at_least 17 javac -version; }
-has_maven() { mvn --version >/dev/null 2>&1; }
-has_rust() { prints_at_least 1.88 cargo --version && rustc --version >/dev/null 2>&1; }
-has_python() { prints_at_least 3.11 python3 --version; }
+has_gcc() { prints_at_least 16 g++ -dumpfullversion; }
+has_cmake() { prints_at_least 4.4 cmake --version; }
+has_node() { command -v npm >/dev/null && prints_at_least 26 node --version; }
+has_jdk() { prints_at_least 25 javac -version; }
+has_maven() { prints_at_least 3.9 mvn --batch-mode --version; }
+has_rust() { prints_at_least 1.96 cargo --version && rustc --version >/dev/null 2>&1; }
+has_python() { prints_at_least 3.15 python3 --version; }
 has_python_module() { python3 -c "import $1" >/dev/null 2>&1; }
 
 # Like has_rust, but it may add to the PATH. Ubuntu installs newer versions of Rust in folders of their own.

@@ -15,7 +15,6 @@ FLAGS = [
     *("-isystem", "build/release/librdkafka/include"),
     *(f"-I{tree}/{group.name}" for tree in ("src", "tests") for group in sorted(SOURCES.iterdir())),
     *("-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-I."),
-    *("-D__cpp_concepts=202002L", "-Wno-builtin-macro-redefined"),  # As in cmake/toolchain.cmake.
 ]
 # The steps that the static analyzer may explore in one function. Its time grows with them, and its default is 225,000.
 ANALYZER_FLAGS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=25000"]

@@ -228,10 +228,7 @@ LONG = [
         "istio": _python("", "mesh/peers/istio", "proxy deploy"),
         "bench": dataclasses.replace(_python("", "bench", ""), targets=("gantry", "scaler_bench")),
         "portable": _python("", "portable/test_dist.py", ""),
-        **{
-            f"readme-{source}": Suite("", "pytest", ("tests/portable/test_readme.py", "-k", source), targets=())
-            for source in ("apt", "conda")
-        },
+        "readme": Suite("", "pytest", ("tests/portable/test_readme.py",), targets=()),
         "coverage": Suite("", "command", ("tools/coverage",), targets=()),
         "linters": dataclasses.replace(_python("", "tools/test_planted_faults.py", ""), targets=()),
         "analyzer": dataclasses.replace(LINT, arguments=("tools/lint", "--analyze")),
