@@ -4,7 +4,6 @@ function(gantry_embed library function header path)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
   file(READ ${file} text)
   set(source ${PROJECT_BINARY_DIR}/generated/${library}.cc)
-  # cmake-lint: disable=E1126
   file(CONFIGURE OUTPUT ${source} @ONLY CONTENT
        "#include \"@header@\"\n\nstd::string_view @function@() { return R\"embedded(@text@)embedded\"; }\n")
   add_library(${library} STATIC ${source})

@@ -168,7 +168,7 @@ def largest_fleet() -> int:
 
 
 @contextlib.contextmanager
-def paced_fleet(controllers: Any, sets: int, seconds: float) -> Iterator[list["subprocess.Popen[str]"]]:
+def paced_fleet(controllers: Any, sets: int, seconds: float) -> Iterator[list[subprocess.Popen[str]]]:
     """Sets of three brokers at their normal request rate. Each broker has its own connection to each node.
 
     Several processes share the sets, to stay within the limit of open files."""

@@ -19,7 +19,7 @@ class Activity:
     foreign_cpu_s: float  # Of processes that the benchmark did not start.
     jit_cpu_s: float  # Of the compiler threads in the benchmark's JVMs.
 
-    def __sub__(self, earlier: "Activity") -> "Activity":
+    def __sub__(self, earlier: Activity) -> Activity:
         return Activity(
             self.elapsed_s - earlier.elapsed_s,
             self.foreign_cpu_s - earlier.foreign_cpu_s,

@@ -52,7 +52,7 @@ class ReplicaSet:
 class Link(asyncio.Protocol):
     """One connection, which passes the requests that arrive to `on_request`."""
 
-    def __init__(self, on_request: Callable[["Link", Any], None] | None = None) -> None:
+    def __init__(self, on_request: Callable[[Link, Any], None] | None = None) -> None:
         self.on_request = on_request
         self.buffer = b""
         self.pending: dict[int, asyncio.Future[Any]] = {}

@@ -36,7 +36,7 @@ class Table:
         return path
 
     @staticmethod
-    def load(path: Path) -> "Table":
+    def load(path: Path) -> Table:
         try:
             fields = json.loads(path.read_text())
             comparisons = [

@@ -264,7 +264,7 @@ def unfit_group(system, kind):
 
 
 @event(10, weight=0)
-def other_namespace(system: "System") -> None:
+def other_namespace(system: System) -> None:
     """A gRPC consumer starts in another namespace under a running group's name, and must take none of its messages."""
     (namesake,) = (group for group in system.groups if group.name == "grpc")
     pod = system.pods[namesake.deployment][0]
@@ -272,14 +272,14 @@ def other_namespace(system: "System") -> None:
     pod.wait_for_commands()
 
 
-def _occupy_keys(system: "System", topic: str) -> None:
+def _occupy_keys(system: System, topic: str) -> None:
     """The next messages of each key must wait for a slow handler."""
     for _ in range(workload.KEYS[topic]):
         system.send(topic, work_ms=workload.SLOW_MS)
 
 
 @event(30, weight=0)
-def unordered_group(system: "System") -> dict[str, Cost]:
+def unordered_group(system: System) -> dict[str, Cost]:
     """A new group reads the FIFO topic, and nobody has made it ordered. It must get its messages in order, or none."""
     group = workload.Group("unordered", "direct", "grpc", workload.FIFO_TOPIC)
     for pod in system.pods[group.deployment]:
@@ -376,7 +376,7 @@ def lose_machine(system, role):
 
 
 @event(30, weight=0)
-def add_broker(system: "System") -> dict[str, Cost]:
+def add_broker(system: System) -> dict[str, Cost]:
     system.cluster.add_second_broker(dict.fromkeys(workload.KEYS, workload.KEYED_QUEUES), workload.KEYED_GROUPS)
     for group in workload.KEYED_GROUPS:
         system.add_group(group)
@@ -387,7 +387,7 @@ def add_broker(system: "System") -> dict[str, Cost]:
 
 
 @event(BROKER_ABSENT_S + 30, weight=0)
-def restart_broker(system: "System") -> dict[str, Cost]:
+def restart_broker(system: System) -> dict[str, Cost]:
     """The second broker stops while every key has a backlog. Sends may fail, but no key may lose its order."""
     for topic in workload.KEYS:
         _occupy_keys(system, topic)

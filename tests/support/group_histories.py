@@ -238,7 +238,7 @@ class Recorder:
             sums = Queue(_sums([queue.produced for queue in own]), _sums([queue.committed for queue in own]))
             yield {"cluster": "DefaultCluster", "broker": broker}, sums
 
-    def _at_broker(self, number: int) -> "Recorder":
+    def _at_broker(self, number: int) -> Recorder:
         return dataclasses.replace(self, labels=self.labels | {"instance": f"broker-{number}:9644"})
 
     def _of_group(self, name: str, labels: dict[str, str], values: Sequence[float | None]) -> Iterator[Series]:

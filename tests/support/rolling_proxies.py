@@ -39,7 +39,7 @@ class RollingProxies:
         def has_moved_all():
             try:
                 return old.converted_consumers(self._group.name) == 0
-            except (OSError, http.client.HTTPException, json.JSONDecodeError):  # Its exit can cut off a response.
+            except OSError, http.client.HTTPException, json.JSONDecodeError:  # Its exit can cut off a response.
                 return not old.runs()
 
         self._group.wait(has_moved_all, "end of the hand-over")

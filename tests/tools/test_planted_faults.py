@@ -33,7 +33,7 @@ FAULTS = [
     ("go/format.go", "package  a\n", "+package a"),
     ("go/vet.go", "package a\n\nfunc F(a int) { a = a }\n", "self-assignment"),
     ("format.rs", "fn  main() {}\n", "Diff in"),
-    ("long.cmake", f"set(A {'a' * 130})\n", "C0301"),
+    ("long.cmake", f"set(A {'a' * 130})\n", "linelength"),
     ("twice.yaml", "a: 1\na: 2\n", "key-duplicates"),
 ]
 SETTINGS = [".clang-format", ".clang-tidy", "pyproject.toml"]

@@ -31,7 +31,7 @@ def commit_count() -> int:
 def _read() -> dict[str, tuple[str, float]]:
     try:
         return {name: (commit, at_s) for name, (commit, at_s) in json.loads(RECORD.read_text()).items()}
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
 
 

@@ -43,7 +43,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func printRequest[T proto.Message](_ int64, request T) error {
+func printRequest[T proto.Message](_ context.Context, _ int64, request T) error {
 	_, err := fmt.Println(string(must(protojson.Marshal(request))))
 	return err
 }
