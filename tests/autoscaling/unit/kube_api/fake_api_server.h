@@ -28,7 +28,7 @@ class FakeApiServer {
     }
     void begin_stream() { write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"); }
     void send(const std::string& piece) {
-      char size[16];
+      char size[20];
       std::snprintf(size, sizeof size, "%zx\r\n", piece.size());
       write(size + piece + "\r\n");
     }

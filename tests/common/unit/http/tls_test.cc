@@ -164,7 +164,7 @@ TEST_F(HttpsServer, GivenLinesWithoutEndWhenReadThenTheyComeOneByOneAndCloseEnds
     ASSERT_TRUE(line) << line.error().message;
     ASSERT_TRUE(*line);
     if (**line == ":") {  // the ping that an event stream begins with
-      test::await(io, lines.next());
+      test::await(io, lines.next()).value();
       line = test::await(io, lines.next());
     }
     EXPECT_EQ(**line, expected);

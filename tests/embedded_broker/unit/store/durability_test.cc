@@ -124,14 +124,14 @@ TEST(Durability, GivenAStoreOfAsyncThatIsOpenedWithSyncWhenThePowerGoesThenNothi
     std::vector<std::string> sent;
     for (int i = 0; i < 50; ++i) {
       sent.push_back("message " + std::to_string(i) + std::string(random() % 300, '.'));
-      f.append("t", 0, sent.back());
+      f.append("t", 0, sent.back()).value();
       if (i % 5 == 0) f.settle();
     }
     f.settle();
     f.wanted().flush = Flush::sync;
     f.reopen();
     sent.push_back("synced");
-    f.append("t", 0, sent.back());
+    f.append("t", 0, sent.back()).value();
     ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == sent.size(); }));
     disk->power_off();
     f.store.reset();

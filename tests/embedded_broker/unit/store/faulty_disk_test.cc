@@ -19,7 +19,7 @@ TEST(FaultyDisk, GivenADiskThatCannotBeReadThenRetentionDeletesNothing) {
   StoreFixture f({.log_file_bytes = 1, .retention_ms = 1000, .file_system = disk});  // a file for each message
   for (int i = 0; i < 100; ++i) {
     f.clock_ms = 10'000 + 100 * i;
-    f.append("t", 0, std::string(4000, 'm'));
+    f.append("t", 0, std::string(4000, 'm')).value();
   }
   f.settle();
   f.reopen();                                                  // from memory into files
@@ -43,7 +43,7 @@ TEST(FaultyDisk, GivenADiskThatCannotBeReadThenTimersAndKeysSaySo) {
   auto disk = std::make_shared<LosingFileSystem>();
   StoreFixture f({.file_system = disk});
   ASSERT_TRUE(f.store->add_timer(300, 1, std::string(20'000, 't')));
-  for (int i = 0; i < 1000; ++i) f.append("t", 0, "m", {"k" + std::to_string(i)});
+  for (int i = 0; i < 1000; ++i) f.append("t", 0, "m", {"k" + std::to_string(i)}).value();
   f.settle();
   f.reopen();  // from memory into files
   disk->set_unreadable(true);
@@ -57,7 +57,7 @@ TEST(FaultyDisk, GivenADiskThatCannotBeReadThenTimersAndKeysSaySo) {
 TEST(FaultyDisk, GivenADroppedQueueWhoseRowsStayedThenItsNumberIsNotUsedAgain) {
   auto disk = std::make_shared<LosingFileSystem>();
   StoreFixture f({.file_system = disk});
-  for (const char* text : {"old 0", "old 1", "old 2"}) f.append("t", 0, text);
+  for (const char* text : {"old 0", "old 1", "old 2"}) f.append("t", 0, text).value();
   f.settle();
   disk->set_full(true);
   f.store->log().drop("t");
@@ -67,7 +67,7 @@ TEST(FaultyDisk, GivenADroppedQueueWhoseRowsStayedThenItsNumberIsNotUsedAgain) {
   ASSERT_TRUE(f.run_until([&] { return !f.store->broken(); }));
   f.reopen();
   ASSERT_EQ(f.store->log().find("t", 0), nullptr);
-  f.append("u", 0, "new");
+  f.append("u", 0, "new").value();
   f.settle();
   EXPECT_EQ(f.texts("u", 0), one("new"));
   f.reopen();
@@ -163,7 +163,7 @@ struct FilesThatAge {
       : f({.flush = flush, .log_file_bytes = 1, .retention_ms = 1000, .file_system = disk}) {
     for (int i = 0; i < 10; ++i) {
       f.clock_ms = 10'000 + 100 * i;
-      f.append("t", 0, std::to_string(i));
+      f.append("t", 0, std::to_string(i)).value();
     }
     EXPECT_TRUE(f.run_until([&] { return f.acknowledged.size() == 10; }));
   }
@@ -194,7 +194,7 @@ TEST_P(DiskFilledByOthers, GivenFilesThatAreTooOldThenTheyGoAllTheSameAndMakeRoo
   ASSERT_TRUE(f.run_until([&] { return !f.store->broken(); }));
   f.store->enforce_retention();
   ASSERT_TRUE(f.run_until([&] { return f.log_files().empty(); }));
-  f.append("t", 0, "new");
+  f.append("t", 0, "new").value();
   ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == 11; }));
   for (int starts = 0; starts < 2; ++starts) {
     EXPECT_EQ(f.texts("t", 0), one("new"));
@@ -290,7 +290,7 @@ TEST(Space, GivenADiskThatFillsFastThenMessagesAreRefusedBeforeTheReserveIsUsed)
   StoreFixture f({.free_bytes_min = 64 << 20, .file_system = disk});
   const auto send = [&] {
     auto admitted = f.store->admit_append();
-    if (admitted) f.append("t", 0, std::string(1 << 20, 'x'));
+    if (admitted) f.append("t", 0, std::string(1 << 20, 'x')).value();
     f.settle();
     return admitted;
   };

@@ -22,7 +22,7 @@ TEST(LogFile, GivenFilesThatHoldExactlyThreeEntriesThenTheFourthBeginsTheNext) {
     Texts texts;
     for (int i = 10; i < 20; ++i) {
       texts.push_back(std::to_string(i));
-      f.append("t", 0, texts.back());
+      f.append("t", 0, texts.back()).value();
       if (i % 4 == 0) f.settle();
     }
     f.settle();
@@ -36,7 +36,7 @@ TEST(LogFile, GivenFilesThatHoldExactlyThreeEntriesThenTheFourthBeginsTheNext) {
       f.reopen();
       EXPECT_EQ(f.texts("t", 0), texts);
     }
-    f.append("t", 0, "20");
+    f.append("t", 0, "20").value();
     f.settle();
     EXPECT_EQ(f.log_files().size(), 4u) << "a start goes on with the last file";
   }
@@ -44,8 +44,8 @@ TEST(LogFile, GivenFilesThatHoldExactlyThreeEntriesThenTheFourthBeginsTheNext) {
 
 TEST(LogFile, GivenAnEntryThatIsLargerThanAFileThenItHasOneOfItsOwn) {
   StoreFixture f({.log_file_bytes = 100});
-  f.append("t", 0, std::string(5000, 'x'));
-  f.append("t", 0, "small");
+  f.append("t", 0, std::string(5000, 'x')).value();
+  f.append("t", 0, "small").value();
   f.settle();
   f.reopen();
   EXPECT_EQ(f.texts("t", 0), (Texts{std::string(5000, 'x'), "small"}));
@@ -60,7 +60,7 @@ TEST(LogFile, GivenASlowDiskWhenMoreGathersThanTheTailHoldsThenNothingIsOverwrit
                   .log_file_bytes = 10'000,
                   .file_system = disk});
   Texts texts = {"first"};
-  f.append("t", 0, "first");
+  f.append("t", 0, "first").value();
   ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == 1; }));
   disk->hold_syncs(true);
   for (int i = 0; i < 200; ++i) {
@@ -72,7 +72,7 @@ TEST(LogFile, GivenASlowDiskWhenMoreGathersThanTheTailHoldsThenNothingIsOverwrit
   disk->hold_syncs(false);
   ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == texts.size(); }));
   EXPECT_EQ(f.texts("t", 0), texts);
-  f.append("t", 0, "last");  // the tail is small again
+  f.append("t", 0, "last").value();  // the tail is small again
   texts.push_back("last");
   ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == texts.size(); }));
   EXPECT_EQ(f.texts("t", 0), texts);
@@ -84,7 +84,7 @@ TEST(LogFile, GivenASlowDiskWhenTooMuchGathersThenMoreIsRefused) {
   auto disk = std::make_shared<LosingFileSystem>();
   StoreFixture f({.flush = Flush::sync, .gathered_bytes_max = 10'000, .tail_bytes = 4096, .file_system = disk});
   disk->hold_syncs(true);
-  f.append("t", 0, "in the disk's hands");
+  f.append("t", 0, "in the disk's hands").value();
   f.settle();
   int taken = 0;
   Result<std::int64_t> last = 0;
@@ -114,7 +114,7 @@ TEST_P(Refused, GivenAGroupThatTheDiskRefusedThenNothingOfItComesBack) {
   const Refusal how = GetParam();
   auto disk = std::make_shared<LosingFileSystem>();
   StoreFixture f({.flush = how.flush, .log_file_bytes = 1000, .file_system = disk});
-  f.append("t", 0, "before", {"k"});
+  f.append("t", 0, "before", {"k"}).value();
   ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == 1; }));
   const std::size_t bytes = f.entry_bytes(std::string("refused 0").size());
   if (how.in_log) {
@@ -136,7 +136,7 @@ TEST_P(Refused, GivenAGroupThatTheDiskRefusedThenNothingOfItComesBack) {
   ASSERT_TRUE(f.run_until([&] { return !f.store->broken(); }));
   EXPECT_EQ(f.log_files().size(), 1u);
   EXPECT_EQ(fs::file_size(f.log_files().back()), f.entry_bytes(6) + 8);
-  f.append("t", 0, "after", {"k"});
+  f.append("t", 0, "after", {"k"}).value();
   ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == 2; }));
   EXPECT_EQ(f.texts("t", 0), (Texts{"before", "after"}));
   for (int starts = 0; starts < 2; ++starts) {
@@ -156,11 +156,11 @@ INSTANTIATE_TEST_SUITE_P(Ways, Refused,
 TEST(LogFile, GivenAClockThatWentBackForAWhileThenWhatIsYoungStays) {
   StoreFixture f({.log_file_bytes = 300, .retention_ms = 1000});
   f.clock_ms = 10'000;
-  f.append("t", 0, "young");
+  f.append("t", 0, "young").value();
   f.clock_ms = 5'000;
-  for (int i = 0; i < 6; ++i) f.append("t", 0, "wrong time " + std::to_string(i));
+  for (int i = 0; i < 6; ++i) f.append("t", 0, "wrong time " + std::to_string(i)).value();
   f.clock_ms = 10'100;
-  f.append("t", 0, "young too");
+  f.append("t", 0, "young too").value();
   f.settle();
   ASSERT_GT(f.log_files().size(), 2u);
   f.clock_ms = 10'200;
@@ -178,7 +178,7 @@ TEST(LogFile, GivenFilesThatDoNotSayTheirTimeWhenTheyAreOldThenTheyGoToo) {
   StoreFixture f({.log_file_bytes = 1, .retention_ms = 1000});  // a file for each message
   for (int i = 0; i < 6; ++i) {
     f.clock_ms = 10'000 + 100 * i;
-    f.append("t", 0, "m" + std::to_string(i));
+    f.append("t", 0, "m" + std::to_string(i)).value();
   }
   f.settle();
   f.store.reset();
@@ -202,7 +202,7 @@ TEST(LogFile, GivenRetentionWhenFilesAreOldThenTheyGoAsAWholeAndTheRestStays) {
   StoreFixture f({.log_file_bytes = 4 * StoreFixture::entry_bytes(2), .retention_ms = 100'000});
   for (int i = 10; i < 30; ++i) {
     f.clock_ms = 1000 * i;
-    f.append("t", i % 2, std::to_string(i));
+    f.append("t", i % 2, std::to_string(i)).value();
     f.settle();
   }
   ASSERT_EQ(f.log_files().size(), 5u);
@@ -226,7 +226,7 @@ TEST(LogFile, GivenATrickleOfMessagesThenFilesBeginBeforeTheyAreFullSoThatTheOld
   StoreFixture f({.retention_ms = 1000});
   for (int i = 0; i < 30; ++i) {
     f.clock_ms = 10'000 + 100 * i;
-    f.append("t", 0, std::to_string(i));
+    f.append("t", 0, std::to_string(i)).value();
     f.settle();
     f.store->enforce_retention();
     f.settle();
@@ -241,14 +241,14 @@ TEST(LogFile, GivenATrickleOfMessagesThenFilesBeginBeforeTheyAreFullSoThatTheOld
   EXPECT_EQ(f.store->log().earliest_store_time_ms(), std::nullopt);
   EXPECT_EQ(f.texts("t", 0), Texts());
   for (const char* text : {"new", "newer"}) {
-    f.append("t", 0, text);
+    f.append("t", 0, text).value();
     f.settle();
   }
   EXPECT_EQ(f.texts("t", 0), (Texts{"new", "newer"}));
   EXPECT_EQ(f.log_files().size(), 1u);
   f.clock_ms += 5000;
   f.store->enforce_retention();
-  f.append("t", 0, "newest");  // before it is stored that the old go
+  f.append("t", 0, "newest").value();  // before it is stored that the old go
   f.settle();
   EXPECT_EQ(f.log_files().size(), 1u);
   EXPECT_EQ(f.store->log().earliest_store_time_ms(), f.clock_ms);

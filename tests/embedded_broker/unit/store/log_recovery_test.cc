@@ -43,7 +43,7 @@ struct Copies {
 
 void send(StoreFixture& f, const Texts& texts, int queue = 0) {
   for (const auto& text : texts) {
-    f.append("t", queue, text, {"key of " + text});
+    f.append("t", queue, text, {"key of " + text}).value();
     f.settle();
   }
 }
@@ -109,7 +109,7 @@ TEST(LogRecovery, GivenALogThatIsAheadOfItsIndexThenTheIndexIsMadeAgain) {
   Texts texts = {"a"};
   for (int i = 0; i < 300; ++i) {
     texts.push_back("m" + std::to_string(i));
-    f.append("t", 0, texts.back(), {"key of " + texts.back()});
+    f.append("t", 0, texts.back(), {"key of " + texts.back()}).value();
     if (i % 7 == 0) f.settle();
   }
   f.settle();
@@ -134,8 +134,8 @@ TEST(LogRecovery, GivenAGroupWhoseSettingsAreLostWhenItIsTheLastThenItIsLeftOutA
   copies.take("before");
   f.reopen();
   send(f, {"b"});
-  f.append("t", 0, "with a setting");
-  f.append("t", 0, "and another");
+  f.append("t", 0, "with a setting").value();
+  f.append("t", 0, "and another").value();
   f.store->put("setting", "1");
   f.settle();
   copies.take("after");
@@ -162,7 +162,7 @@ TEST(LogRecovery, GivenAGroupWhoseSettingsAreLostWhenOthersFollowThenItsMessages
     EXPECT_EQ(f.texts("t", 0), Texts{"a"});
     EXPECT_EQ(f.texts("t", 3), (Texts{"b", "c"}));
   }
-  f.append("t", 4, "d");
+  f.append("t", 4, "d").value();
   f.settle();
   f.reopen();
   EXPECT_EQ(f.texts("t", 3), (Texts{"b", "c"}));
@@ -173,7 +173,7 @@ TEST(LogRecovery, GivenAnIndexThatIsAheadOfItsLogThenItsRowsAreCutAndNoOffsetFin
   for (const bool one_turn : {false, true}) {
     StoreFixture f;
     for (int i = 0; i < 10; ++i) {
-      f.append("t", i % 2, "m" + std::to_string(i), {"key of m" + std::to_string(i)});
+      f.append("t", i % 2, "m" + std::to_string(i), {"key of m" + std::to_string(i)}).value();
       if (!one_turn) f.settle();
     }
     f.settle();
@@ -250,7 +250,7 @@ INSTANTIATE_TEST_SUITE_P(Index, Damage, testing::Bool(),
 
 TEST(LogRecovery, GivenDamageThatTheStartDoesNotLookForThenItIsToldWhenItIsReadAndNotServed) {
   StoreFixture f({.flush = Flush::sync});
-  for (const char* text : {"a", "b", "c"}) f.append("t", 0, text);
+  for (const char* text : {"a", "b", "c"}) f.append("t", 0, text).value();
   ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == 3; }));
   const auto entry = f.store->log().entry_at(*f.store->log().find("t", 0), 1);
   f.store.reset();
@@ -311,7 +311,7 @@ TEST(LogRecovery, GivenSyncedFilesThatAreGoneThenTheirMessagesAreLostAndItIsSaid
   };
   for (const Case& one : cases) {
     StoreFixture f({.flush = Flush::sync, .log_file_bytes = 2 * StoreFixture::entry_bytes(1)});
-    for (const char* text : {"a", "b", "c", "d"}) f.append("t", 0, text);
+    for (const char* text : {"a", "b", "c", "d"}) f.append("t", 0, text).value();
     ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == 4; }));
     f.store.reset();
     const auto files = f.log_files();
@@ -322,7 +322,7 @@ TEST(LogRecovery, GivenSyncedFilesThatAreGoneThenTheirMessagesAreLostAndItIsSaid
     EXPECT_TRUE(f.store->log().lost_messages()) << one.name;
     EXPECT_THAT(said.text(), HasSubstr("topic t queue 0 lost")) << one.name;
     EXPECT_EQ(f.texts("t", 0), one.left) << one.name;
-    f.append("t", 0, "new");
+    f.append("t", 0, "new").value();
     ASSERT_TRUE(f.run_until([&] { return f.acknowledged.size() == 5; }));
     Texts all = one.left;
     all.push_back("new");

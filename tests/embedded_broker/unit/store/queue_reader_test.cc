@@ -32,7 +32,7 @@ TEST_P(QueueReaderWays, GivenMessagesBehindTheTailAndInItThenAllComeInOrder) {
   Texts texts;
   for (int i = 0; i < 200; ++i) {
     texts.push_back("message " + std::to_string(i) + std::string(static_cast<std::size_t>(i) % 90, '.'));
-    for (int queue = 0; queue < way.queues; ++queue) f.append("t", queue, texts.back());
+    for (int queue = 0; queue < way.queues; ++queue) f.append("t", queue, texts.back()).value();
     if (i % way.turn == way.turn - 1) f.settle();
   }
   f.settle();
@@ -66,10 +66,10 @@ INSTANTIATE_TEST_SUITE_P(Ways, QueueReaderWays,
 TEST(QueueReader, GivenRecordsBeyondTheBytesOfOneCallThenTheRestComesWithTheNext) {
   StoreFixture f({.record_bytes_max = 600 * 1024, .tail_bytes = 4096});
   for (int i = 0; i < 9; ++i) {
-    f.append("t", 0, std::string(500 * 1024, static_cast<char>('a' + i)));
-    f.append("t", 1, std::string(500 * 1024, 'z'));
-    f.append("t", 2, std::string(500 * 1024, 'z'));
-    f.append("t", 3, std::string(500 * 1024, 'z'));
+    f.append("t", 0, std::string(500 * 1024, static_cast<char>('a' + i))).value();
+    f.append("t", 1, std::string(500 * 1024, 'z')).value();
+    f.append("t", 2, std::string(500 * 1024, 'z')).value();
+    f.append("t", 3, std::string(500 * 1024, 'z')).value();
     f.settle();
   }
   int i = 0;

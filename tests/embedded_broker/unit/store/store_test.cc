@@ -13,13 +13,13 @@ namespace {
 TEST(Store, GivenMessagesWhenTheStoreIsOpenedAgainThenTheyAreThere) {
   StoreFixture f;
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(f.append("t", 0, "m" + std::to_string(i)));
-  f.append("t", 1, "other");
+  f.append("t", 1, "other").value();
   ASSERT_EQ(f.settle().size(), 4u);
   EXPECT_EQ(f.texts("t", 0), (std::vector<std::string>{"m0", "m1", "m2"}));
   f.reopen();
   EXPECT_EQ(f.texts("t", 0), (std::vector<std::string>{"m0", "m1", "m2"}));
   EXPECT_EQ(f.texts("t", 1), (std::vector<std::string>{"other"}));
-  f.append("t", 0, "m3");
+  f.append("t", 0, "m3").value();
   f.settle();
   EXPECT_EQ(f.texts("t", 0), (std::vector<std::string>{"m0", "m1", "m2", "m3"}));
 }
@@ -35,7 +35,7 @@ TEST(Store, GivenAnAppendWhenItsBatchIsNotWrittenYetThenReadersDoNotSeeIt) {
 
 TEST(Store, GivenManyAppendsInOneTurnThenTheyAreOneWriteAndOneArrival) {
   StoreFixture f;
-  for (int i = 0; i < 100; ++i) f.append("t", 0, "m");
+  for (int i = 0; i < 100; ++i) f.append("t", 0, "m").value();
   EXPECT_EQ(f.settle().size(), 100u);
   EXPECT_EQ(f.arrivals.size(), 1u);
 }
@@ -65,7 +65,7 @@ TEST(Store, GivenTimesWhenAskedForTheOffsetAtATimeThenItIsTheFirstNotOlder) {
   StoreFixture f;
   for (int i = 0; i < 10; ++i) {
     f.clock_ms = 1000 + 10 * i;
-    f.append("t", 0, "m");
+    f.append("t", 0, "m").value();
   }
   f.settle();
   Queue& queue = f.store->log().open("t", 0);
@@ -80,9 +80,9 @@ TEST(Store, GivenTimesWhenAskedForTheOffsetAtATimeThenItIsTheFirstNotOlder) {
 
 TEST(Store, GivenKeysWhenAskedByKeyThenTheNewestComesFirst) {
   StoreFixture f;
-  f.append("t", 0, "a", {"k"});
-  f.append("t", 0, "b", {"k", "l"});
-  f.append("u", 0, "c", {"k"});
+  f.append("t", 0, "a", {"k"}).value();
+  f.append("t", 0, "b", {"k", "l"}).value();
+  f.append("u", 0, "c", {"k"}).value();
   f.settle();
   const auto by_key = [&](std::string_view key, std::size_t max) {
     return *f.store->log().find_by_key(MessageLog::hash_key("t", key), max);
@@ -98,7 +98,7 @@ TEST(Store, GivenKeysWhenAskedByKeyThenTheNewestComesFirst) {
 
 TEST(Store, GivenAPhysicalOffsetWithoutMessageThenItIsNotFound) {
   StoreFixture f;
-  f.append("t", 0, "a");
+  f.append("t", 0, "a").value();
   f.settle();
   EXPECT_EQ(f.store->log().record_at(1).error().code, Errc::not_found);
   EXPECT_EQ(f.store->log().entry_at(f.store->log().open("t", 0), 7).error().code, Errc::not_found);
@@ -108,8 +108,8 @@ TEST(Store, GivenRetentionByAgeWhenTimePassesThenTheMinimumOffsetMovesAndStaysMo
   StoreFixture f({.log_file_bytes = 1, .retention_ms = 1000});  // a file for each message
   for (int i = 0; i < 10; ++i) {
     f.clock_ms = 10'000 + 100 * i;
-    f.append("t", 0, "m" + std::to_string(i));
-    f.append("t", 1, "n" + std::to_string(i));
+    f.append("t", 0, "m" + std::to_string(i)).value();
+    f.append("t", 1, "n" + std::to_string(i)).value();
   }
   f.settle();
   f.clock_ms = 11'450;  // keeps what was stored at 10'450 or later
@@ -129,14 +129,14 @@ TEST(Store, GivenRetentionByAgeWhenTimePassesThenTheMinimumOffsetMovesAndStaysMo
   EXPECT_EQ(f.store->log().open("t", 0).min_offset(), 10);
   EXPECT_EQ(f.store->log().open("t", 0).max_offset(), 10);
   EXPECT_TRUE(f.log_files().empty());
-  f.append("t", 0, "m10");
+  f.append("t", 0, "m10").value();
   f.settle();
   EXPECT_EQ(f.texts("t", 0), (std::vector<std::string>{"m10"}));
 }
 
 TEST(Store, GivenRetentionBySizeThenTheOldestGo) {
   StoreFixture f({.log_file_bytes = 1, .retention_ms = 0, .retention_bytes = 1000});
-  for (int i = 0; i < 10; ++i) f.append("t", 0, std::string(200, static_cast<char>('0' + i)));
+  for (int i = 0; i < 10; ++i) f.append("t", 0, std::string(200, static_cast<char>('0' + i))).value();
   f.settle();
   f.store->enforce_retention();
   f.settle();
@@ -149,9 +149,9 @@ TEST(Store, GivenRetentionBySizeThenTheOldestGo) {
 
 TEST(Store, GivenATopicThatIsDroppedInTheTurnOfItsMessagesThenNothingOfItIsLeft) {
   StoreFixture f;
-  f.append("t", 0, "gone");
+  f.append("t", 0, "gone").value();
   f.store->log().drop("t");
-  f.append("t", 0, "new");
+  f.append("t", 0, "new").value();
   f.settle();
   EXPECT_EQ(f.texts("t", 0), (std::vector<std::string>{"new"}));
   f.reopen();
@@ -160,12 +160,12 @@ TEST(Store, GivenATopicThatIsDroppedInTheTurnOfItsMessagesThenNothingOfItIsLeft)
 
 TEST(Store, GivenADroppedTopicThenItStartsAnewFromZero) {
   StoreFixture f;
-  f.append("t", 0, "a");
+  f.append("t", 0, "a").value();
   f.settle();
   f.store->log().drop("t");
   f.settle();
   EXPECT_EQ(f.store->log().find("t", 0), nullptr);
-  f.append("t", 0, "b");
+  f.append("t", 0, "b").value();
   f.settle();
   EXPECT_EQ(f.texts("t", 0), (std::vector<std::string>{"b"}));
   f.reopen();

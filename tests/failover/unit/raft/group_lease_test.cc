@@ -12,7 +12,7 @@ constexpr std::uint64_t kLeaseMs = 240;
 struct GroupLease : ::testing::Test {
   GroupLease() : cluster(3, {}, [](GroupConfig& config) { config.lease_ms = kLeaseMs; }) {
     leader = cluster.elect();
-    cluster.propose(leader, "a");
+    cluster.propose(leader, "a").value();
     cluster.settle();
   }
   void read(std::uint64_t now_ms) {

@@ -1299,7 +1299,9 @@ TEST_F(MeshTest, GivenOtherProxiesWhenWeDrainThenAProducerThatSignsIsGoneFromBro
   std::vector<std::string> answers;
   const auto ask = [&](const wire::Command& request) {
     client.call(address, request, 5s, [&](Result<wire::Command>&& got) {
-      if (!got) EXPECT_TRUE(blue.broker.clients.empty()) << "it would be back before it has left";
+      if (!got) {
+        EXPECT_TRUE(blue.broker.clients.empty()) << "it would be back before it has left";
+      }
       answers.push_back(got ? got->remark : got.error().message);
     });
   };

@@ -53,9 +53,9 @@ TEST(GroupMembership, GivenANewMemberThenEveryMemberIsToldOnce) {
 
 TEST(GroupMembership, GivenAClosedConnectionThenTheOthersOfEachOfItsGroupsAreTold) {
   GroupMembership groups;
-  groups.heartbeat("g", {}, member("a", 1), {subscription("t")});
-  groups.heartbeat("g", {}, member("b", 2), {subscription("t")});
-  groups.heartbeat("h", {}, member("a", 1), {subscription("u")});
+  groups.heartbeat("g", {}, member("a", 1), {subscription("t")}).value();
+  groups.heartbeat("g", {}, member("b", 2), {subscription("t")}).value();
+  groups.heartbeat("h", {}, member("a", 1), {subscription("u")}).value();
   const auto changes = groups.connection_closed(1);
   ASSERT_EQ(changes.size(), 2u);
   EXPECT_EQ(changes[0].group, "g");
@@ -68,8 +68,8 @@ TEST(GroupMembership, GivenAClosedConnectionThenTheOthersOfEachOfItsGroupsAreTol
 
 TEST(GroupMembership, GivenASilentMemberThenItIsDropped) {
   GroupMembership groups;
-  groups.heartbeat("g", {}, member("a", 1, 0), {subscription("t")});
-  groups.heartbeat("g", {}, member("b", 2, 100'000), {subscription("t")});
+  groups.heartbeat("g", {}, member("a", 1, 0), {subscription("t")}).value();
+  groups.heartbeat("g", {}, member("b", 2, 100'000), {subscription("t")}).value();
   EXPECT_THAT(groups.drop_silent(GroupMembership::kSilenceMsMax), IsEmpty());
   const auto changes = groups.drop_silent(GroupMembership::kSilenceMsMax + 1);
   ASSERT_EQ(changes.size(), 1u);
@@ -80,14 +80,14 @@ TEST(GroupMembership, GivenASilentMemberThenItIsDropped) {
 
 TEST(GroupMembership, GivenSubscriptionsThatChangeThenTheNewestVersionCountsAndDroppedTopicsGo) {
   GroupMembership groups;
-  groups.heartbeat("g", {}, member("a", 1), {subscription("t", 2), subscription("u")});
+  groups.heartbeat("g", {}, member("a", 1), {subscription("t", 2), subscription("u")}).value();
   Subscription newer = subscription("t", 3);
   newer.sub_string = "x";
   newer.code_set = {120};
   Subscription older = subscription("t", 1);
   older.sub_string = "old";
   EXPECT_THAT(groups.heartbeat("g", {}, member("a", 1), {newer})->notify, ElementsAre(1)) << "u was dropped";
-  groups.heartbeat("g", {}, member("a", 1), {older});
+  groups.heartbeat("g", {}, member("a", 1), {older}).value();
   ASSERT_NE(groups.subscription("g", "t"), nullptr);
   EXPECT_EQ(groups.subscription("g", "t")->sub_string, "x");
   EXPECT_EQ(groups.subscription("g", "u"), nullptr);
