@@ -14,6 +14,7 @@ from support.process import Process
 from .cluster import QUICK_START, VERSION
 
 JAVA_SOURCE = pathlib.Path(__file__).parent / "java" / "Pod.java"
+PIDFD_OPEN = 434  # A Python that was built for older kernels, such as conda-forge's, has no os.pidfd_open.
 PIDFD_GETFD = 438
 
 
@@ -100,7 +101,7 @@ class Pod:
     def reset_connections(self):
         """Breaks every TCP connection of this child process, whether it leads to a proxy or to a broker."""
         syscall, broken = ctypes.CDLL(None).syscall, 0
-        with open(os.pidfd_open(self.process.pid)) as child:
+        with open(syscall(PIDFD_OPEN, self.process.pid, 0)) as child:
             for path in pathlib.Path(f"/proc/{self.process.pid}/fd").iterdir():
                 with contextlib.suppress(OSError):  # The descriptor may have been closed meanwhile.
                     if not os.readlink(path).startswith("socket:"):
