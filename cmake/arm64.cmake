@@ -1,10 +1,18 @@
-# Cross-compiles for arm64 with Debian's compiler. tools/check-arm64 fills the system root.
+# Cross-compiles for arm64 with conda-forge's compiler and Debian's libraries. tools/check-arm64 installs both.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+get_filename_component(compilers ${CMAKE_CURRENT_LIST_DIR}/../build/arm64-gcc ABSOLUTE)
+set(CMAKE_C_COMPILER ${compilers}/bin/aarch64-conda-linux-gnu-gcc)
+set(CMAKE_CXX_COMPILER ${compilers}/bin/aarch64-conda-linux-gnu-g++)
 set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
 get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../build/arm64-root ABSOLUTE)
+# This compiler does not know Debian's folders for each architecture, and its C++ library is newer than Debian's.
+set(libraries ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu)
+set(CMAKE_C_FLAGS_INIT "-idirafter ${CMAKE_SYSROOT}/usr/include/aarch64-linux-gnu -B${libraries}")
+set(CMAKE_CXX_FLAGS_INIT ${CMAKE_C_FLAGS_INIT})
+file(GLOB runtime ${compilers}/lib/gcc/aarch64-conda-linux-gnu/*)
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-Wl,-rpath,${runtime}")
+string(APPEND CMAKE_EXE_LINKER_FLAGS_INIT " -Wl,-rpath-link,${libraries}:${CMAKE_SYSROOT}/lib/aarch64-linux-gnu")
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)

@@ -1,5 +1,5 @@
 # Compiler flags, sanitizers, the compiler cache and the packages that everything shares.
-# tools/check-arm64 has only Debian's cross compiler, which is older.
+# The newest cross compiler that tools/check-arm64 can install is GCC 15.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
   message(FATAL_ERROR "GCC 16 or newer is needed, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. Put a "
                       "newer g++ on the PATH, and delete ${PROJECT_BINARY_DIR}.")

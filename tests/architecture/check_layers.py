@@ -89,48 +89,9 @@ def violations(root):
                 yield f"{where}: {folder}/{parts[1]} must not include {match[1]}"
 
 
-def coroutine_traps(root):
-    """What g++ 12 miscompiles in coroutines: see ARCHITECTURE.md."""
-    ternary = re.compile(r"\?[^;{}]*\bco_await\b[^;{}]*:[^:]|\?[^;{}]*[^:]:[^:][^;{}]*\bco_await\b")
-    braced = re.compile(r"\bco_await\b[^;={}]*[(,]\s*(?:[A-Z]\w*(?:::[A-Z]\w*)*)?\{[^}]")
-    for path in sorted([*(root / "src").rglob("*.h"), *(root / "src").rglob("*.cc")]):
-        text = re.sub(r"//[^\n]*", "", path.read_text())
-        for pattern, what in ((ternary, "a conditional operator around co_await"), (braced, "a braced temporary in a co_await expression")):
-            for match in pattern.finditer(text):
-                line = text.count("\n", 0, match.start()) + 1
-                yield f"{path.relative_to(root)}:{line}: {what}, which g++ 12 miscompiles"
-        for line in awaiting_conditions_without_locals(text):
-            yield f"{path.relative_to(root)}:{line}: co_await in a condition of a coroutine without local variables, which g++ 12 miscompiles"
-
-
-def enclosing_coroutine(text, position):
-    """The body of the innermost function or lambda around `position` that returns an awaitable, or else all of `text`."""
-    opened = []
-    for brace in re.finditer(r"[{}]", text):
-        if brace.group() == "{":
-            opened.append(brace.start())
-        elif opened and (start := opened.pop()) < position < brace.start():
-            if re.search(r"\bawaitable<[^;{}]*$", text[max(0, start - 600) : start]):
-                return text[start : brace.start()]
-    return text
-
-
-def awaiting_conditions_without_locals(text):
-    """The condition's value is then stored ahead of the frame's header, so the coroutine resumes with a wrong frame."""
-    condition = re.compile(r"\b(?:(?:if|while|switch) \(|for \([^;{}]*;)[^;{}]*?\bco_await\b")
-    local = re.compile(
-        r"(?:[;{}]|\b(?:if|for) \()\s*(?:const )?(?!(?:co_\w+|return|else|do|case|static|using|throw)\b)"
-        r"[\w:]+(?:<[^;{}]*>)?[&*]* (?:\w+|\[[\w, ]+\])\s*(?:[=;{(]|: )"
-    )
-    for match in condition.finditer(text):
-        opened = match.group().count("(") - match.group().count(")")
-        if opened > 0 and not local.search(enclosing_coroutine(text, match.start())):
-            yield text.count("\n", 0, match.start()) + 1
-
-
 def main():
     root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[2])
-    found = [*violations(root), *coroutine_traps(root)]
+    found = list(violations(root))
     for what in found:
         print(what)
     return 1 if found else 0

@@ -58,36 +58,3 @@ def test_the_trigger_interface_does_not_link_the_rocketmq_client():
 
 def test_the_diagram_matches_the_table():
     assert f"```mermaid\n{check_layers.diagram(ROOT)}```" in (ROOT / "ARCHITECTURE.md").read_text()
-
-
-def traps(tmp_path, text):
-    (tmp_path / "src/app/up").mkdir(parents=True)
-    (tmp_path / "src/app/up/a.cc").write_text(text)
-    return [line.split(": ", 1)[1] for line in check_layers.coroutine_traps(tmp_path)]
-
-
-def test_the_project_avoids_what_the_compiler_breaks():
-    assert list(check_layers.coroutine_traps(ROOT)) == []
-
-
-def test_given_a_conditional_around_co_await_then_it_is_found(tmp_path):
-    assert len(traps(tmp_path, "auto a = x ? co_await f() : g();\n")) == 1
-
-
-def test_given_a_braced_temporary_in_co_await_then_it_is_found(tmp_path):
-    assert len(traps(tmp_path, "co_await read({topic, group});\n")) == 1
-
-
-def test_given_co_await_in_a_condition_then_it_is_found_unless_the_coroutine_has_a_local_variable(tmp_path):
-    bodies = {
-        "do co_await poll(); while (co_await sleep(time));": 1,
-        "while (open) { if (!(co_await sleep(time))) co_return; }": 1,
-        "if (open) co_await sleep(time);": 0,
-        "const auto time = next(); if (co_await sleep(time)) poll();": 0,
-    }
-    for number, (body, count) in enumerate(bodies.items()):
-        assert len(traps(tmp_path / str(number), f"int a = 0;\nawaitable<void> run() {{ {body} }}\n")) == count, body
-
-
-def test_given_plain_code_then_no_trap_is_found(tmp_path):
-    assert traps(tmp_path, "if (x) { y = co_await f(std::move(z)); }\nauto c = co_await g(a, b);\nint d = e ? 1 : 2;\n") == []

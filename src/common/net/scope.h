@@ -3,7 +3,7 @@
 //
 //   void start() { scope_.spawn("the poller", run()); }
 //   void stop() { scope_.cancel(); }
-//   awaitable<void> run() {  // Keep co_await out of the loop's condition, which g++ 12 can miscompile.
+//   awaitable<void> run() {
 //     while (!scope_.is_cancelled()) { co_await poll(); co_await scope_.sleep(interval_); }
 //   }
 //   net::Scope scope_{io_};  // The last member.
