@@ -1,5 +1,5 @@
 # The fuzz targets, a project of its own because libFuzzer needs clang while everything else is built by g++:
-#   cmake -S tests/fuzz -B build/fuzz -G Ninja -DCMAKE_CXX_COMPILER=clang++-19
+#   cmake -S tests/fuzz -B build/fuzz -G Ninja -DCMAKE_CXX_COMPILER=clang++-22
 # Every NAME.cc here is a program fuzz_NAME.
 cmake_minimum_required(VERSION 3.25)
 project(gantry_fuzz LANGUAGES CXX)
@@ -10,7 +10,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(GANTRY_ROOT ${CMAKE_CURRENT_SOURCE_DIR}/../..)
 
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  message(FATAL_ERROR "fuzz targets need clang: -DCMAKE_CXX_COMPILER=clang++-19")
+  message(FATAL_ERROR "fuzz targets need clang: -DCMAKE_CXX_COMPILER=clang++-22")
 endif()
 
 find_package(OpenSSL REQUIRED)

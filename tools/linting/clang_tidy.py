@@ -46,14 +46,14 @@ def _check_batch(name: str, files: list[str], cache: pathlib.Path, analyze: bool
     unit = pathlib.Path("build/lint") / (f"UnifiedSource-{name}.cc" if analyze else f"{name}.cc")
     unit.parent.mkdir(parents=True, exist_ok=True)
     unit.write_text("".join(f'#include "{file}"\n' for file in files))
-    source = subprocess.run(["clang++-19", "-E", "-C", *FLAGS, str(unit)], stdout=subprocess.PIPE, check=False)
+    source = subprocess.run(["clang++-22", "-E", "-C", *FLAGS, str(unit)], stdout=subprocess.PIPE, check=False)
     if source.returncode != 0:
         return False
     clean = cache / hashlib.sha256(source.stdout + pathlib.Path(".clang-tidy").read_bytes()).hexdigest()
     if clean.exists():
         return True
     only = json.dumps([{"name": file} for file in files])
-    command = ["clang-tidy-19", "--quiet", "--header-filter=.*", f"--line-filter={only}", str(unit), "--", *FLAGS]
+    command = ["clang-tidy-22", "--quiet", "--header-filter=.*", f"--line-filter={only}", str(unit), "--", *FLAGS]
     passed = _run_analyzer(command) if analyze else subprocess.call(command) == 0
     if passed:
         clean.touch()
