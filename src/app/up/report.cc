@@ -6,8 +6,8 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 
+#include "base/json_members.h"
 #include "base/words.h"
-#include "up/nullable.h"
 
 namespace gantry::up {
 namespace {
@@ -70,28 +70,28 @@ boost::json::object to_json(const Sample& sample) {
   boost::json::array instances;
   for (const InstanceSample& instance : sample.instances) {
     instances.push_back({{"name", instance.name},
-                         {"cpu_cores", nullable(instance.cpu_cores)},
-                         {"memory_bytes", nullable(instance.memory_bytes)},
-                         {"records_lag", nullable(instance.records_lag)}});
+                         {"cpu_cores", or_null(instance.cpu_cores)},
+                         {"memory_bytes", or_null(instance.memory_bytes)},
+                         {"records_lag", or_null(instance.records_lag)}});
   }
   boost::json::array waits_s;
-  for (const std::optional<double>& wait_s : sample.waits_s) waits_s.push_back(nullable(wait_s));
+  for (const std::optional<double>& wait_s : sample.waits_s) waits_s.push_back(or_null(wait_s));
   boost::json::array workloads;
   for (const WorkloadSample& one : sample.workloads) {
     workloads.push_back({{"replicas", one.replicas},
-                         {"wait_s", nullable(one.wait_s)},
-                         {"lag", nullable(one.lag)},
-                         {"consumed", nullable(one.consumed)}});
+                         {"wait_s", or_null(one.wait_s)},
+                         {"lag", or_null(one.lag)},
+                         {"consumed", or_null(one.consumed)}});
   }
   return {{"t_s", sample.t_s},
-          {"lag", nullable(sample.lag)},
-          {"in_flight", nullable(sample.in_flight)},
-          {"oldest_age_ms", nullable(sample.oldest_age_ms)},
+          {"lag", or_null(sample.lag)},
+          {"in_flight", or_null(sample.in_flight)},
+          {"oldest_age_ms", or_null(sample.oldest_age_ms)},
           {"replicas", sample.replicas},
-          {"incoming", nullable(sample.incoming)},
-          {"sent", nullable(sample.sent)},
-          {"consumed", nullable(sample.consumed)},
-          {"records_lag", nullable(sample.records_lag)},
+          {"incoming", or_null(sample.incoming)},
+          {"sent", or_null(sample.sent)},
+          {"consumed", or_null(sample.consumed)},
+          {"records_lag", or_null(sample.records_lag)},
           {"rebalance", sample.rebalance},
           {"instances", std::move(instances)},
           {"waits_s", std::move(waits_s)},
@@ -155,13 +155,13 @@ boost::json::object to_json(const History& history, const Verdict& verdict) {
           {"verdict",
            {{"ok", verdict.ok},
             {"reason", verdict.reason},
-            {"max_lag", nullable(verdict.max_lag)},
+            {"max_lag", or_null(verdict.max_lag)},
             {"max_replicas", verdict.max_replicas},
-            {"final_lag", nullable(verdict.final_lag)},
+            {"final_lag", or_null(verdict.final_lag)},
             {"final_replicas", verdict.final_replicas},
-            {"lost", nullable(verdict.lost)},
-            {"duplicated", nullable(verdict.duplicated)},
-            {"unknown", nullable(verdict.unknown)}}}};
+            {"lost", or_null(verdict.lost)},
+            {"duplicated", or_null(verdict.duplicated)},
+            {"unknown", or_null(verdict.unknown)}}}};
 }
 
 }  // namespace gantry::up

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 
+#include "base/json_members.h"
 #include "base/words.h"
-#include "up/nullable.h"
 
 namespace gantry::up {
 namespace {
@@ -152,21 +152,21 @@ boost::json::object Scorecard::to_json(bool with_timeline) const {
   boost::json::object card{{"name", name_},
                            {"target_s", target_s_},
                            {"replicas", now.replicas},
-                           {"wait_s", nullable(now.wait_s)},
-                           {"longest_wait_s", nullable(longest_wait_s_)},
-                           {"late_ratio", nullable(late_share())},
+                           {"wait_s", or_null(now.wait_s)},
+                           {"longest_wait_s", or_null(longest_wait_s_)},
+                           {"late_ratio", or_null(late_share())},
                            {"replica_seconds", replica_seconds_},
                            {"change_count", change_count_},
-                           {"longest_pause_s", nullable(longest_pause_s_)},
+                           {"longest_pause_s", or_null(longest_pause_s_)},
                            {"includes_handling", includes_handling()}};
   if (!with_timeline) return card;
   boost::json::array timeline;
   for (const Moment& one : timeline_)
-    timeline.push_back({{"t_s", one.t_s}, {"replicas", one.replicas}, {"wait_s", nullable(one.wait_s)}});
+    timeline.push_back({{"t_s", one.t_s}, {"replicas", one.replicas}, {"wait_s", or_null(one.wait_s)}});
   card["timeline"] = std::move(timeline);
   boost::json::array changes;
   const auto add_change = [&](const Change& one) {
-    changes.push_back({{"t_s", one.t_s}, {"from", one.from}, {"to", one.to}, {"pause_s", nullable(one.pause_s)}});
+    changes.push_back({{"t_s", one.t_s}, {"from", one.from}, {"to", one.to}, {"pause_s", or_null(one.pause_s)}});
   };
   std::ranges::for_each(changes_, add_change);
   if (measured_) add_change(*measured_);

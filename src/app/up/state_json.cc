@@ -4,10 +4,10 @@
 #include <boost/json/value.hpp>
 #include <cmath>
 
+#include "base/json_members.h"
 #include "net/address_list.h"
 #include "net/clock.h"
 #include "triggers/delay_report.h"
-#include "up/nullable.h"
 
 namespace gantry::up {
 namespace {
@@ -28,13 +28,13 @@ json::object totals_of(const Show& show) {
     const auto part = reading ? reading->ready : std::nullopt;
     ready = ready && part ? std::optional(*ready + *part) : std::nullopt;
   }
-  return {{"incoming", nullable(last.incoming)},
-          {"sent", nullable(last.sent)},
-          {"consumed", nullable(last.consumed)},
-          {"lag", nullable(last.lag)},
-          {"in_flight", nullable(last.in_flight)},
-          {"ready", nullable(ready)},
-          {"oldest_age_ms", nullable(last.oldest_age_ms)},
+  return {{"incoming", or_null(last.incoming)},
+          {"sent", or_null(last.sent)},
+          {"consumed", or_null(last.consumed)},
+          {"lag", or_null(last.lag)},
+          {"in_flight", or_null(last.in_flight)},
+          {"ready", or_null(ready)},
+          {"oldest_age_ms", or_null(last.oldest_age_ms)},
           {"replicas", last.replicas},
           {"incoming_rate", rounded(show.incoming_rate())},
           {"consume_rate", rounded(show.consume_rate())}};
@@ -61,20 +61,20 @@ json::object group_of(const std::string& source, const lag::LagQuery& query, con
   for (const lag::QueueReading& queue : reading.queues) {
     queues.push_back({{"broker", queue.broker},
                       {"queue_id", queue.queue_id},
-                      {"broker_offset", nullable(queue.broker_offset)},
-                      {"consumer_offset", nullable(queue.consumer_offset)},
-                      {"lag", nullable(queue.lag)}});
+                      {"broker_offset", or_null(queue.broker_offset)},
+                      {"consumer_offset", or_null(queue.consumer_offset)},
+                      {"lag", or_null(queue.lag)}});
   }
   return {{"topic", query.topic},
           {"group", query.group},
           {"source", source},
-          {"lag", nullable(reading.lag)},
-          {"in_flight", nullable(reading.in_flight)},
-          {"ready", nullable(reading.ready)},
-          {"oldest_age_ms", nullable(reading.oldest_age_ms)},
-          {"retry", nullable(reading.retry)},
-          {"dlq", nullable(reading.dead_letter)},
-          {"consumers", nullable(reading.consumers)},
+          {"lag", or_null(reading.lag)},
+          {"in_flight", or_null(reading.in_flight)},
+          {"ready", or_null(reading.ready)},
+          {"oldest_age_ms", or_null(reading.oldest_age_ms)},
+          {"retry", or_null(reading.retry)},
+          {"dlq", or_null(reading.dead_letter)},
+          {"consumers", or_null(reading.consumers)},
           {"queues", std::move(queues)},
           {"unknown", std::move(unknown)},
           {"notes", std::move(notes)},
@@ -102,8 +102,8 @@ json::array triggers_of(const ObjectInputs& inputs, const std::vector<scaling::R
       triggers.push_back({{"name", trigger.spec.name},
                           {"type", trigger.type},
                           {"metric", metric_text(trigger, metric.name)},
-                          {"value", now != nullptr ? nullable(now->measured) : json::value(nullptr)},
-                          {"counted_as", counted ? nullable(now->value) : json::value(nullptr)},
+                          {"value", now != nullptr ? or_null(now->measured) : json::value(nullptr)},
+                          {"counted_as", counted ? or_null(now->value) : json::value(nullptr)},
                           {"why_counted", counted ? now->why_counted : std::string()},
                           {"target", metric.target},
                           {"target_type", std::string(scaling::to_string(metric.target_type))},
@@ -170,11 +170,11 @@ json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner, cons
           {"current", replicas.existing},
           {"desired", decided ? json::value(replicas.desired) : json::value(nullptr)},
           {"paused", spec.pause.paused || spec.pause.paused_replicas.has_value()},
-          {"active", nullable(runner.active())},
+          {"active", or_null(runner.active())},
           {"triggers", triggers_of(inputs, runner.autoscaler().metrics())},
           {"last_error", runner.last_error()},
           {"explanation", explanation_of(runner, inputs, targets)},
-          {"decided_at_ms", nullable(runner.decided_at_ms())}};
+          {"decided_at_ms", or_null(runner.decided_at_ms())}};
 }
 
 json::object scaled_job_of(const ScaledJob& scaled_job, const ObjectInputs& inputs) {
@@ -198,7 +198,7 @@ json::object scaled_job_of(const ScaledJob& scaled_job, const ObjectInputs& inpu
           {"last_error", runner.last_error()},
           {"last_failure", jobs.last_error()},
           {"explanation", lines_of(decision ? decision->explanation : scaling::Explanation())},
-          {"decided_at_ms", nullable(runner.decided_at_ms())}};
+          {"decided_at_ms", or_null(runner.decided_at_ms())}};
 }
 
 json::value generator_of(const BurstGenerator* generator) {
@@ -279,8 +279,8 @@ json::object state_json(const Show& show, const Program& program) {
         group_of(show.group_monitor().info(i).source, show.watched()[i], show.groups()[i], show.missing_consumers(i)));
   for (const TopicView& topic : show.topics()) {
     topics.push_back({{"topic", topic.topic},
-                      {"queues", nullable(topic.queues)},
-                      {"messages", nullable(topic.messages)},
+                      {"queues", or_null(topic.queues)},
+                      {"messages", or_null(topic.messages)},
                       {"rate", rounded(topic.rate)}});
   }
   const std::vector<DelayTarget> delay_targets = show.delay_targets();

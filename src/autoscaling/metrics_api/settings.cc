@@ -262,20 +262,4 @@ kube::Reader<Config> config_reader(triggers::SourceTable sources) {
   };
 }
 
-Result<Config> read_config(std::string_view text, std::string_view file, triggers::SourceTable sources) {
-  auto documents = kube::read_documents(text, file);
-  Reading reading(file);
-  Config config;
-  if (documents.problems.empty()) {
-    if (documents.documents.size() != 1) {
-      return fail(Errc::invalid_argument, "{}: expected one document, got {}", file, documents.documents.size());
-    }
-    config_reader(std::move(sources))(reading, documents.documents.front(), config);
-  }
-  std::vector<kube::Problem> problems = std::move(documents.problems);
-  problems.insert(problems.end(), reading.problems().begin(), reading.problems().end());
-  if (!problems.empty()) return std::unexpected(kube::to_error(problems));
-  return config;
-}
-
 }  // namespace gantry::metrics_api

@@ -11,7 +11,4 @@ namespace gantry::metrics_api {
 // podMetrics[] (name, series, selector, aggregation, port, path, namespaces).
 kube::Reader<Config> config_reader(triggers::SourceTable sources);
 
-// The section alone, as a document. The error holds every problem, one a line, with file and line.
-Result<Config> read_config(std::string_view text, std::string_view file, triggers::SourceTable sources);
-
 }  // namespace gantry::metrics_api

@@ -43,6 +43,18 @@ triggers::SourceTable sources() {
   return triggers::SourceTable({source_rocketmq::source_type(), other});
 }
 
+// The section alone, as a document. The error holds every problem, one a line, with file and line.
+Result<Config> read_config(std::string_view text, std::string_view file, triggers::SourceTable sources) {
+  auto documents = kube::read_documents(text, file);
+  if (!documents.problems.empty()) return std::unexpected(kube::to_error(documents.problems));
+  if (documents.documents.size() != 1) return fail(Errc::invalid_argument, "{}: expected one document", file);
+  kube::Reading reading(file);
+  Config config;
+  config_reader(std::move(sources))(reading, documents.documents.front(), config);
+  if (!reading.problems().empty()) return std::unexpected(kube::to_error(reading.problems()));
+  return config;
+}
+
 Catalog catalog() {
   auto config = read_config(kConfig, "f.yaml", sources());
   EXPECT_TRUE(config) << config.error().message;
