@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -59,7 +59,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 # a controller asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -90,7 +90,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 data:
   controller.yaml: |
     dataDirectory: /var/lib/gantry/data
@@ -112,7 +112,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     gantry/service: peers
 spec:
   clusterIP: None
@@ -140,7 +140,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-controller
@@ -160,7 +160,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   replicas: 3
   serviceName: gantry-controller-peers
@@ -184,7 +184,7 @@ spec:
         app.kubernetes.io/component: controller
         app.kubernetes.io/instance: gantry-controller
         app.kubernetes.io/name: gantry-controller
-        app.kubernetes.io/version: "0.10.0"
+        app.kubernetes.io/version: "0.11.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 4cd94331263cb72e5635b574a480b0ed57cd929a52175081ef6655d95121bb45
@@ -221,7 +221,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: "gantry:0.10.0"
+          image: "gantry:0.11.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - controller

@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -61,7 +61,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -79,7 +79,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -92,7 +92,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -121,7 +121,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   type: ClusterIP
   selector:
@@ -149,7 +149,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -171,7 +171,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   replicas: 2
   selector:
@@ -190,7 +190,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.10.0"
+        app.kubernetes.io/version: "0.11.0-dev"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -214,7 +214,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.10.0"
+          image: "gantry:0.11.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - proxy

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -55,7 +55,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -73,7 +73,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -86,7 +86,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -102,7 +102,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   type: ClusterIP
   selector:
@@ -124,7 +124,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   replicas: 2
   selector:
@@ -165,7 +165,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.10.0"
+        app.kubernetes.io/version: "0.11.0-dev"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -189,7 +189,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.10.0"
+          image: "gantry:0.11.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - proxy

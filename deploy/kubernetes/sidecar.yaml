@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   failurePolicy: Fail
   # A second run would undo what webhooks have changed in the sidecar, such as its image.
@@ -180,7 +180,7 @@ spec:
         variables.conflicts.filter(problem, problem != '')[?0].orValue('')
     - name: image
       expression: |-
-        "gantry:0.10.0"
+        "gantry:0.11.0-dev"
     - name: secrets
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
@@ -338,7 +338,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   policyName: gantry-sidecar
 ---
@@ -350,7 +350,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -543,7 +543,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -689,7 +689,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   policyName: gantry-sidecar
   validationActions: [Deny]
@@ -702,7 +702,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   policyName: gantry-sidecar-warnings
   validationActions: [Warn]

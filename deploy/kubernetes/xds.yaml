@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -55,7 +55,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -73,7 +73,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -85,7 +85,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -100,7 +100,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-xds
@@ -125,7 +125,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
 spec:
   replicas: 2
   selector:
@@ -144,7 +144,7 @@ spec:
         app.kubernetes.io/component: xds
         app.kubernetes.io/instance: gantry-xds
         app.kubernetes.io/name: gantry-xds
-        app.kubernetes.io/version: "0.10.0"
+        app.kubernetes.io/version: "0.11.0-dev"
     spec:
       serviceAccountName: gantry-xds
       automountServiceAccountToken: false
@@ -168,7 +168,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: xds
-          image: "gantry:0.10.0"
+          image: "gantry:0.11.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - xds

@@ -13,15 +13,7 @@ HERE = pathlib.Path(__file__).parent
 LAST = json.loads((HERE / "last-interface.json").read_text())
 # The changes since the last release, by command and flag: the new default, or REMOVED. Each needs an upgrade note.
 REMOVED = None
-CHANGED_FLAGS = {
-    ("topic create", "--queues"): "",
-    ("topic create", "-q"): "",
-    ("broker", "--flush"): "sync",
-    ("proxy", "--pull-via-pop-quick-takeover"): REMOVED,
-    ("proxy", "--pull-via-pop-switchable"): REMOVED,
-    ("scaler", "--grpc-listen"): "127.0.0.1:6000",
-    ("simulate", "--html"): REMOVED,
-}
+CHANGED_FLAGS = {}
 
 
 def unpack(folder, directory):
