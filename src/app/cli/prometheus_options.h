@@ -16,6 +16,8 @@ struct PrometheusLogin {
   std::string certificate_file;
   std::string key_file;
   std::vector<std::string> headers;  // "NAME: VALUE"
+
+  std::vector<std::string> files() const { return {token_file, password_file, ca_file, certificate_file, key_file}; }
 };
 
 struct PrometheusOptions {

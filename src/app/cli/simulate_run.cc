@@ -1,14 +1,13 @@
 #include "cli/simulate_run.h"
 
 #include <cmath>
-#include <filesystem>
-#include <fstream>
 
 #include "base/duration.h"
 #include "base/json_text.h"
 #include "base/words.h"
 #include "cli/simulate_observed.h"
 #include "cli/sources.h"
+#include "net/output_file.h"
 #include "net/text_file.h"
 #include "policy_file/policy_editor.h"
 #include "simulator/patterns.h"
@@ -335,25 +334,23 @@ class SimulateRun {
     return fmt::format("# {}\n", fmt::join(lines, "\n# "));
   }
 
+  std::vector<std::string> input_files() const {
+    std::vector<std::string> files = options_.prometheus.login.files();
+    files.append_range(options_.policy_files);
+    files.push_back(input_name());
+    return files;
+  }
+
   Result<void> write_report() const {
     if (options_.report_file.empty()) return {};
-    std::vector<std::string> inputs = options_.policy_files;
-    inputs.push_back(input_name());
-    for (const std::string& input : inputs) {
-      std::error_code missing;
-      if (std::filesystem::equivalent(input, options_.report_file, missing))
-        return fail(Errc::invalid_argument, "--report would overwrite the input {}", input);
-    }
     std::vector<std::string> paragraphs = description();
     std::ranges::move(misses(), std::back_inserter(paragraphs));
     for (const std::string& note : notes_) paragraphs.push_back("Note: " + note);
-    std::ofstream file(options_.report_file);
-    file << (observation_ && !options_.suggest ? simulator::observation_html(options_.observed, observation_->times_ms,
-                                                                             outcomes_, paragraphs, headline_)
-                                               : simulator::report_html(outcomes_, paragraphs, headline_));
-    file.close();
-    if (file) return {};
-    return fail(Errc::unavailable, "cannot write {}: {}", options_.report_file, std::generic_category().message(errno));
+    const std::string page =
+        observation_ && !options_.suggest
+            ? simulator::observation_html(options_.observed, observation_->times_ms, outcomes_, paragraphs, headline_)
+            : simulator::report_html(outcomes_, paragraphs, headline_);
+    return net::write_output_file(options_.report_file, page, input_files());
   }
 
   SimulateOptions options_;

@@ -69,28 +69,36 @@ Result<survey::ManifestWorkload> manifest_workload(const policy_file::FilePolicy
 
 }  // namespace
 
+Result<std::vector<std::string>> survey_manifest_files(const std::vector<std::string>& paths) {
+  std::vector<std::string> all;
+  for (const std::string& path : paths) {
+    const auto files = manifest_files(path);
+    if (!files) return std::unexpected(files.error());
+    all.append_range(*files);
+  }
+  return all;
+}
+
 Result<std::vector<survey::ManifestWorkload>> read_survey_manifests(const std::vector<std::string>& paths) {
   constexpr std::int64_t kHpaSyncPeriodMs = 15'000;  // of a cluster; the annotation is for `gantry up`
   const triggers::SourceTable sources = trigger_sources();
   std::vector<survey::ManifestWorkload> workloads;
   std::set<std::pair<std::string, std::string>> names;
-  for (const std::string& path : paths) {
-    const auto files = manifest_files(path);
-    if (!files) return std::unexpected(files.error());
-    for (const std::string& file : *files) {
-      const auto text = read_file_or_input(file);
-      if (!text) return fail(Errc::invalid_argument, "{}", text.error().message);
-      const auto read = policy_file::read_any_policies(*text, file, sources, kHpaSyncPeriodMs);
-      if (!read) return std::unexpected(read.error());
-      for (const policy_file::FilePolicy& object : read->policies) {
-        if (!names.emplace(object.namespace_name, object.policy.name).second) {
-          return fail(Errc::invalid_argument, "{}:{}: {}/{} is given twice", file, object.line, object.namespace_name,
-                      object.policy.name);
-        }
-        auto workload = manifest_workload(object, file);
-        if (!workload) return std::unexpected(workload.error());
-        workloads.push_back(std::move(*workload));
+  const auto files = survey_manifest_files(paths);
+  if (!files) return std::unexpected(files.error());
+  for (const std::string& file : *files) {
+    const auto text = read_file_or_input(file);
+    if (!text) return fail(Errc::invalid_argument, "{}", text.error().message);
+    const auto read = policy_file::read_any_policies(*text, file, sources, kHpaSyncPeriodMs);
+    if (!read) return std::unexpected(read.error());
+    for (const policy_file::FilePolicy& object : read->policies) {
+      if (!names.emplace(object.namespace_name, object.policy.name).second) {
+        return fail(Errc::invalid_argument, "{}:{}: {}/{} is given twice", file, object.line, object.namespace_name,
+                    object.policy.name);
       }
+      auto workload = manifest_workload(object, file);
+      if (!workload) return std::unexpected(workload.error());
+      workloads.push_back(std::move(*workload));
     }
   }
   if (!workloads.empty()) return workloads;

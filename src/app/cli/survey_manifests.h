@@ -5,8 +5,10 @@
 
 namespace gantry::cli {
 
-// Each path is a file, a directory of YAML and JSON files, or "-". Errors: invalid_argument, also if no object has a
-// Kafka or RocketMQ trigger.
+// Each path is a file, a directory of YAML and JSON files, or "-". The result has each directory's files in its place.
+Result<std::vector<std::string>> survey_manifest_files(const std::vector<std::string>& paths);
+
+// It takes the same paths. Errors: invalid_argument, also if no object has a Kafka or RocketMQ trigger.
 Result<std::vector<survey::ManifestWorkload>> read_survey_manifests(const std::vector<std::string>& paths);
 
 }  // namespace gantry::cli

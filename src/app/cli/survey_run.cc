@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <fstream>
 #include <future>
 #include <mutex>
 #include <semaphore>
@@ -14,6 +13,7 @@
 #include "base/words.h"
 #include "cli/prometheus_client.h"
 #include "cli/survey_manifests.h"
+#include "net/output_file.h"
 #include "survey/example.h"
 #include "survey/page.h"
 #include "survey/reader.h"
@@ -163,31 +163,24 @@ void print_survey(const survey::Survey& survey, Format format) {
   print(text);
 }
 
-Result<void> write_page(const std::string& path, std::string_view text, std::ios::openmode mode) {
-  std::ofstream file(path, mode);
-  file << text;
-  file.close();
-  if (file) return {};
-  return fail(Errc::unavailable, "cannot write {}: {}", path, std::generic_category().message(errno));
-}
-
 }  // namespace
 
 Result<void> run_survey(const SurveyOptions& options) {
   const std::string& path = options.report_file;
+  const auto manifests = survey_manifest_files(options.manifests);
+  if (!manifests) return std::unexpected(manifests.error());
+  std::vector<std::string> inputs = options.prometheus.login.files();
+  inputs.append_range(*manifests);
   if (!path.empty()) {
     // A survey takes minutes, so a wrong path must fail first.
-    std::error_code ignored;
-    const bool existed = std::filesystem::exists(std::filesystem::symlink_status(path, ignored));
-    if (auto writable = write_page(path, "", std::ios::app); !writable) return writable;
-    if (!existed) std::filesystem::remove(path, ignored);
+    if (auto writable = net::check_output_file(path, inputs); !writable) return writable;
   }
   auto outcome = options.is_example ? SurveyOutcome{example_survey(options.assumptions)} : prometheus_survey(options);
   if (!outcome) return std::unexpected(outcome.error());
   survey::rank(outcome->survey);
   print_survey(outcome->survey, options.format);
   if (!path.empty()) {
-    if (auto written = write_page(path, survey::survey_html(outcome->survey), std::ios::trunc); !written)
+    if (auto written = net::write_output_file(path, survey::survey_html(outcome->survey), inputs); !written)
       return written;
   }
   if (outcome->missing.empty()) return {};

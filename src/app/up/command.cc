@@ -8,7 +8,6 @@
 #include <boost/asio/io_context.hpp>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 
 #include "base/escape.h"
 #include "base/exit_code.h"
@@ -17,6 +16,7 @@
 #include "net/early_signals.h"
 #include "net/fatal_error.h"
 #include "net/io_thread.h"
+#include "net/output_file.h"
 #include "net/shutdown.h"
 #include "net/spawn.h"
 #include "source_rocketmq/source.h"
@@ -98,24 +98,17 @@ Result<std::shared_ptr<rocketmq::Cluster>> make_cluster(boost::asio::io_context&
   return rocketmq::Cluster::create(io, std::move(config));
 }
 
-Result<void> write_report(const std::string& file, const Show& show, const Verdict& verdict) {
-  std::ofstream out(file, std::ios::trunc);
+Result<void> write_report(const Options& options, const Show& show, const Verdict& verdict) {
   boost::json::object report = to_json(show.history(), verdict);
   report["results"] = show.scoreboard().to_json(true);
-  out << json_text(report) << "\n";
-  out.close();
-  if (!out)
-    return fail(Errc::unavailable, "{}: the report cannot be written: {}", file,
-                std::generic_category().message(errno));
-  return {};
+  return net::write_output_file(options.report_file, json_text(report) + "\n", options.files);
 }
 
 int conclude(const Options& options, const Show& show) {
   const Verdict verdict = show.verdict();
   int exit_code = kDone;
   if (!options.report_file.empty()) {
-    if (auto written = write_report(options.report_file, show, verdict); !written)
-      exit_code = report_error(written.error());
+    if (auto written = write_report(options, show, verdict); !written) exit_code = report_error(written.error());
   }
   for (const auto& [index, card] : show.scoreboard().cards()) std::printf("%s\n", card.summary().c_str());
   if (options.duration) {
@@ -126,16 +119,11 @@ int conclude(const Options& options, const Show& show) {
 }
 
 // Said now, not after the minute that the run takes.
-Result<void> check_report(const std::string& file) {
-  if (file.empty()) return {};
-  std::error_code ignored;
-  const bool there = std::filesystem::exists(file, ignored);
-  if (std::ofstream(file, std::ios::app)) {
-    if (!there) std::filesystem::remove(file, ignored);  // a start that fails leaves no empty report
-    return {};
-  }
-  return fail(Errc::invalid_argument, "--report {}: cannot be written: {}", file,
-              std::generic_category().message(errno));
+Result<void> check_report(const Options& options) {
+  if (options.report_file.empty()) return {};
+  const auto writable = net::check_output_file(options.report_file, options.files);
+  if (writable) return {};
+  return fail(Errc::invalid_argument, "--report: {}", writable.error().message);
 }
 
 // The embedded broker is plain and asks for no keys: settings for another cluster, which may come from the environment,
@@ -221,7 +209,7 @@ void print_addresses(const std::string& url, const Plan& plan) {
 }
 
 int run_show(const Options& options, Plan plan) {
-  if (auto writable = check_report(options.report_file); !writable) return report_error(writable.error());
+  if (auto writable = check_report(options); !writable) return report_error(writable.error());
   net::defer_stop_signals();
   boost::asio::io_context io(1);
   std::unique_ptr<EmbeddedBroker> embedded;

@@ -261,7 +261,7 @@ TEST_F(UpFaults, GivenAReportThatCannotBeWrittenThenNothingStarts) {
   Running run(directory, {"up", "-f", file("up.yaml", quick_example()), "--report", "/nonexistent/r.json"});
   const Ended ended = run.wait();
   EXPECT_EQ(ended.code, 2);
-  EXPECT_THAT(ended.err, HasSubstr("--report /nonexistent/r.json"));
+  EXPECT_THAT(ended.err, HasSubstr("--report: cannot write /nonexistent/r.json"));
 }
 
 TEST_F(UpFaults, GivenAFullDiskThenSendsFailClearlyConsumptionGoesOnAndSpaceHeals) {
