@@ -6,15 +6,13 @@
 
 #include "rocketmq/cluster.h"
 #include "rocketmq/new_masters.h"
+#include "rocketmq/probe.h"
 #include "rocketmq/route.h"
 #include "wire/codes.h"
 #include "wire/headers/route.h"
 
 namespace gantry::xds_server {
 namespace {
-
-// No such request exists. Any response, even an error, shows that the broker is running.
-constexpr std::int32_t kProbeCode = 0;
 
 Result<Brokers> decode_brokers(const Result<rocketmq::MergedResponse>& merged) {
   if (!merged) return std::unexpected(merged.error());
@@ -54,7 +52,7 @@ void NameServers::probe_all(const std::vector<std::string>& addresses, std::func
   };
   const auto batch = std::make_shared<Batch>(Batch{Responses(addresses.size()), addresses.size(), std::move(done)});
   for (std::size_t i = 0; i < addresses.size(); ++i) {
-    client_.call(addresses[i], wire::make_request(kProbeCode), kRequestTimeout,
+    client_.call(addresses[i], rocketmq::probe(), kRequestTimeout,
                  scope_.guard([batch, i](Result<wire::Command> response) {
                    batch->responses[i] = std::move(response);
                    if (--batch->in_flight == 0) batch->done(std::move(batch->responses));

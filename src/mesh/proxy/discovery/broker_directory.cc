@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "proxy/discovery/discovery.h"
-#include "proxy/protocol/probe.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
 #include "rocketmq/new_masters.h"
+#include "rocketmq/probe.h"
 #include "rocketmq/route.h"
 #include "wire/body.h"
 #include "wire/codes.h"
@@ -76,7 +76,7 @@ asio::awaitable<void> BrokerDirectory::ask() {
       Brokers missing = masters_missing_in(named);
       std::vector<asio::awaitable<Result<wire::Command>>> questions;
       for (const auto& [name, broker] : missing)
-        questions.push_back(cluster_->call(*rocketmq::master_of(broker), probe(),
+        questions.push_back(cluster_->call(*rocketmq::master_of(broker), rocketmq::probe(),
                                            missed_.contains(name) ? kMissedPatience : kBrokerPatience));
       const auto answers = co_await rocketmq::gather(cluster_->io(), std::move(questions));
       if (scope_.is_cancelled()) co_return;

@@ -9,7 +9,7 @@
 #include "net/clock.h"
 #include "net/endpoint.h"
 #include "net/resolver.h"
-#include "proxy/protocol/probe.h"
+#include "rocketmq/probe.h"
 
 namespace gantry::proxy {
 
@@ -97,14 +97,14 @@ void HealthChecks::probe_new_connection(const std::string& address, std::functio
     if (error != Errc::timeout || net::steady_now_ms() >= expires_ms) return done(Verdict::silent);
     probe_older_connection(address, Verdict::closes, done);
   };
-  client_.call(address, probe(), kHealthProbeTimeout, std::move(on_result));
+  client_.call(address, rocketmq::probe(), kHealthProbeTimeout, std::move(on_result));
 }
 
 void HealthChecks::probe_older_connection(const std::string& address, Verdict otherwise,
                                           std::function<void(Verdict)> done) {
   const std::shared_ptr<remoting::Peer> older = find_connection_(address);
   if (!older) return done(otherwise);
-  older->send_request(probe(), kHealthProbeTimeout,
+  older->send_request(rocketmq::probe(), kHealthProbeTimeout,
                       [otherwise, done = std::move(done)](Result<wire::Command>&& result) {
                         if (result) return done(Verdict::responds);
                         done(result.error().code == Errc::resource_exhausted ? Verdict::unknown : otherwise);
