@@ -169,7 +169,8 @@ class Proxy::Impl {
         std::max(client.frame.frame_bytes_max, std::min(config.buffer_bytes_max() / 2, kResponseBytesMax));
     client.connections_max = std::numeric_limits<std::size_t>::max();  // the clients' connections bound them
     // What was read of a client is taken: it is held up by not being read, as by its broker, and not by refusals.
-    client.unsent_bytes_max = 2 * (config.limits.in_flight_bytes_max + config.limits.frame.frame_bytes_max);
+    // One-way requests may fill a quarter of this, and other requests are refused from half of it on.
+    client.unsent_bytes_max = 4 * (config.limits.in_flight_bytes_max + config.limits.frame.frame_bytes_max);
     return client;
   }
 

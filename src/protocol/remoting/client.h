@@ -24,7 +24,7 @@ struct ClientConfig {
   std::chrono::milliseconds idle_timeout{120'000};  // an unused connection is closed
   std::size_t in_flight_max = 65'536;               // of one connection; further calls fail with resource_exhausted
   std::size_t connections_max = 1'024;
-  // Of one connection. From half of it on, calls fail with resource_exhausted, and from a quarter on one-way requests are dropped.
+  // Of one connection. From half of it on, calls fail with resource_exhausted, and one-way requests are dropped.
   std::size_t unsent_bytes_max = 64 * 1024 * 1024;
   std::size_t memory_bytes_max = std::size_t{1} << 30;  // of all connections, as of ServerLimits
   std::shared_ptr<net::TlsContext> tls;                 // when set, every connection is TLS

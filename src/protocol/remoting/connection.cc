@@ -1,5 +1,6 @@
 #include "remoting/connection.h"
 
+#include <netinet/tcp.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include "base/invariant.h"
 #include "net/endpoint.h"
 #include "net/proxy_protocol.h"
+#include "net/socket_options.h"
 #include "net/tls_record.h"
 #include "wire/codes.h"
 
@@ -26,8 +28,10 @@ constexpr std::size_t kBytesPerWrite = 64 * 1024;
 constexpr std::chrono::seconds kLeaveTime{5};
 // When this part of unsent_bytes_max is unsent, reading pauses, and is_writable() ends; it begins again at half of that.
 constexpr std::size_t kBackpressure = 8;
-// From these parts of it on, a client's connection takes no more: one-way requests, which nobody holds back, end first.
+// From the first part of it on, a client's connection has no room(). From the second, it takes no more requests.
 constexpr std::size_t kOnewayPart = 4, kRequestPart = 2;
+// Shorter than the time after which the memory budget closes a stalled connection.
+constexpr std::chrono::seconds kStalledAfter{1};
 
 // While a hub has at most this many connections, each waits for data with a large read buffer, and otherwise with a
 // small one. To wait without any, Asio would call epoll_ctl for every read, which also reports a writable socket again.
@@ -46,6 +50,11 @@ bool is_relayed_to_a_client(std::int32_t code) {
     case wire::request_code::kSendReplyMessageV2: return true;
     default: return false;
   }
+}
+
+bool stores_a_message(std::int32_t code) {
+  return code == wire::request_code::kSendMessage || code == wire::request_code::kSendMessageV2 ||
+         code == wire::request_code::kSendBatchMessage;
 }
 
 // The connections that the frames of one read have written to. They are flushed as soon as those frames are handled:
@@ -278,13 +287,21 @@ bool Connection::slow(std::size_t part) const { return unsent_.bytes() >= hub_->
 bool Connection::send_oneway(wire::Command request) {
   if (state_ == State::closed) return false;
   // a server's connection is closed at the limit, as one whose client reads nothing; behind a client's there are others' requests
-  if (heard_ && slow(kOnewayPart)) {
+  if (heard_ && slow(kRequestPart)) {
     if (dropped_log_.admit()) spdlog::warn("{} reads too slowly, so a one-way request was dropped", address_);
     return false;
   }
   request.flag |= wire::Command::kOnewayFlag;
   request.opaque = pending_.next();
+  if (stores_a_message(request.code) && !std::exchange(carries_oneway_messages_, true)) extend_tcp_timeout();
   return enqueue(std::move(request));
+}
+
+UpstreamPeer::Room Connection::room() const {
+  if (state_ == State::closed) return Room::available;  // The next request opens a new connection.
+  if (slow(kOnewayPart)) return Room::none;
+  if (budget_.allows(unsent_.held_bytes())) return Room::available;
+  return Clock::now() - active_ < kStalledAfter ? Room::soon : Room::none;
 }
 
 void Connection::send_request(wire::Command request, std::chrono::milliseconds timeout, ResponseCallback done) {
@@ -460,16 +477,18 @@ void Connection::recharge() {
 
 Connection::Clock::time_point Connection::check(Clock::time_point now) {
   const auto& limits = hub_->limits();
-  const bool silent = peer_is_silent(now);
+  if (silent_since_ && heard_ > silent_since_) silent_since_.reset();
+  if (!silent_since_ && peer_is_silent(now)) silent_since_ = now;
   if (auto expired = pending_.take_expired(now); !expired.empty()) {
     call_back_soon(hub_->io(), std::move(expired), {Errc::timeout, hub_->timeout_reason(*this)});
   }
-  if (silent) {
+  if (silent_since_ && now >= *silent_since_ + patience({})) {
     shut({Errc::unavailable, fmt::format("nothing came from {} since a request that has expired", address_)});
     return Clock::time_point::max();
   }
-  if (frame_begun_ && now >= *frame_begun_ + limits.frame_timeout) {
-    shut({Errc::timeout, fmt::format("a frame was not whole {} ms after it began", limits.frame_timeout.count())});
+  const auto frame_timeout = patience(limits.frame_timeout);
+  if (frame_begun_ && now >= *frame_begun_ + frame_timeout) {
+    shut({Errc::timeout, fmt::format("a frame was not whole {} ms after it began", frame_timeout.count())});
     return Clock::time_point::max();
   }
   if (leave_by_ && now >= *leave_by_) {
@@ -477,7 +496,8 @@ Connection::Clock::time_point Connection::check(Clock::time_point now) {
     return Clock::time_point::max();
   }
   auto next = std::min(pending_.earliest(), leave_by_.value_or(Clock::time_point::max()));
-  if (frame_begun_) next = std::min(next, *frame_begun_ + limits.frame_timeout);
+  if (frame_begun_) next = std::min(next, *frame_begun_ + frame_timeout);
+  if (silent_since_) next = std::min(next, *silent_since_ + patience({}));
   if (state_ == State::connecting || !pending_.empty()) return next;
   const auto idle_at = active_ + limits.idle_timeout;
   if (now >= idle_at) {
@@ -495,16 +515,32 @@ bool Connection::peer_is_silent(Clock::time_point now) {
   return socket_.available(error) == 0;  // what waits there was received, we were only slow to read it
 }
 
+std::chrono::milliseconds Connection::patience(std::chrono::milliseconds usual) const {
+  return carries_oneway_messages_ ? std::max(usual, hub_->limits().idle_timeout) : usual;
+}
+
+// The kernel also gives up on a paused server, whose receive window stays closed.
+void Connection::extend_tcp_timeout() {
+  if (!socket_.is_open()) return;  // connected() does it.
+  const auto timeout_ms = static_cast<unsigned>(patience(net::kUserTimeout).count());
+  ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof(timeout_ms));
+}
+
 std::string Connection::lost() const {
   return fmt::format("the connection with {} was lost before the answer", address_);
 }
 
 void Connection::close() { shut({Errc::unavailable, fmt::format("the connection with {} was closed", address_)}); }
 
+void Connection::abort() {
+  if (state_ == State::closed || !carries_oneway_messages_) return close();
+  call_back_soon(hub_->io(), pending_.take_all(), {Errc::timeout, hub_->timeout_reason(*this)});
+}
+
 void Connection::leave() {
   if (state_ == State::closed || leave_by_) return;
   resume_reading();  // or we would not see that the peer has closed it, too
-  leave_by_ = Clock::now() + kLeaveTime;
+  leave_by_ = Clock::now() + patience(kLeaveTime);
   hub_->wake_by(*leave_by_);
   end_stream();
 }
@@ -533,6 +569,8 @@ void Connection::end(const Closing& closing) {
   // what was sent may have been done: nobody knows
   const bool sent = state_ == State::open;
   if (sent && (why.code == Errc::unavailable || why.code == Errc::resource_exhausted)) why.code = Errc::timeout;
+  if (carries_oneway_messages_ && !unsent_.empty())
+    hub_->log_lost_messages(*this, unsent_.bytes(), closing.why);
   state_ = State::closed;
   frame_begun_.reset();
   error_code ignored;

@@ -19,6 +19,7 @@
 #include "remoting/opaque_table.h"
 #include "remoting/read_buffer.h"
 #include "remoting/server.h"
+#include "remoting/upstream_peer.h"
 #include "remoting/workload.h"
 #include "remoting/write_queue.h"
 
@@ -27,6 +28,7 @@ namespace gantry::remoting {
 class Connection final : public Peer,
                          public WorkloadPeer,
                          public ForwardingPeer,
+                         public UpstreamPeer,
                          public MemoryUser,
                          public std::enable_shared_from_this<Connection> {
  public:
@@ -57,6 +59,9 @@ class Connection final : public Peer,
   void leave() override;
   void on_forwarded(std::size_t bytes) override;
   void on_forwarding_ended(std::size_t bytes) override { forwarded_bytes_ -= bytes; }
+  Room room() const override;
+  bool carries_oneway_messages() const override { return carries_oneway_messages_; }
+  void abort() override;
 
   void answer(wire::Command&& response, std::size_t frame_bytes);  // frame_bytes: of the request
   void shut(const Error& why) { end({why, false}); }
@@ -110,6 +115,9 @@ class Connection final : public Peer,
   void recharge();
 
   bool peer_is_silent(Clock::time_point now);
+  // How long to wait for the peer: `usual`, or longer if closing could lose one-way messages.
+  std::chrono::milliseconds patience(std::chrono::milliseconds usual) const;
+  void extend_tcp_timeout();
   void end(const Closing& closing);
   void lose(const boost::system::error_code& error);  // reading or writing failed
   std::string lost() const;
@@ -144,12 +152,14 @@ class Connection final : public Peer,
   std::optional<Clock::time_point> frame_begun_;
   Clock::time_point active_;
   std::optional<Clock::time_point> heard_;  // of a client: when the server last sent anything, min() before that
+  std::optional<Clock::time_point> silent_since_;  // When a request expired, if nothing has been heard since.
 
   WriteQueue unsent_;
   net::LogLimit dropped_log_;
   bool flush_posted_ = false;
   bool writing_ = false;
   bool is_writable_ = true;
+  bool carries_oneway_messages_ = false;
   std::size_t gathered_ = 0;  // frames since a write began
 
   std::optional<Clock::time_point> leave_by_;

@@ -34,6 +34,7 @@ void Connection::serve(Tcp::socket socket, const ServerConfig& config) {
 void Connection::connected(Tcp::socket socket, std::shared_ptr<net::TlsContext> tls, const std::string& host) {
   if (state_ == State::closed) return;
   adopt(std::move(socket));
+  if (carries_oneway_messages_) extend_tcp_timeout();
   heard_ = Clock::time_point::min();  // requests waited for this moment; that it came is not yet a word of the server
   error_code ignored;
   endpoint_ = socket_.remote_endpoint(ignored);

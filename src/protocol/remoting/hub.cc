@@ -117,6 +117,12 @@ void Hub::log_closed(const Connection& connection, const Error& why) {
   }
 }
 
+void Hub::log_lost_messages(const Connection& connection, std::size_t bytes, const Error& why) {
+  if (!lost_log_.admit()) return;
+  spdlog::warn("one-way messages to {} may be lost, because {} bytes were not sent: {}", connection.address(), bytes,
+               why.message);
+}
+
 void Hub::close_all(const Error& why) {
   stopped_ = true;
   timer_.cancel();

@@ -61,6 +61,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   virtual void closed(Connection& connection, const Closing& closing);
   // Why a request on the connection has expired.
   virtual std::string timeout_reason(const Connection& connection) const;
+  void log_lost_messages(const Connection& connection, std::size_t bytes, const Error& why);
   void writable(const std::shared_ptr<Connection>& connection);
   void wake_by(Clock::time_point time);  // check() is called not later than then, save for coarseness
   // Requests whose connection is closed count against the budget until they end, or until this hub does.
@@ -97,7 +98,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   Clock::time_point armed_ = Clock::time_point::max();
   Clock::time_point checked_ = Clock::time_point::min();
   bool stopped_ = false;  // handlers are kept: one of them may be what stops us
-  net::LogLimit log_limit_;
+  net::LogLimit log_limit_, lost_log_;
   std::string
       last_closed_;  // what was logged last of one that was closed: who tries again every second says the same each time
   Clock::time_point last_closed_at_;

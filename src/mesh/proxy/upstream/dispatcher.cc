@@ -40,9 +40,10 @@ Dispatcher::Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPoo
       pool_(pool),
       timeout_(timeout),
       held_(held),
+      oneway_(io, pool.clusters),
       health_checks_(
           io, scope, pool.endpoints, pool.transport, [this](const std::string& address) { on_ejected(address); },
-          [this](const std::string& address) { held_.release(address); },
+          [this](const std::string& address) { on_recovered(address); },
           [this](const std::string& address) { on_sends_stalled(address); },
           [this](const std::string& address) { return oldest_connection(address); }) {}
 
@@ -65,8 +66,8 @@ void Dispatcher::forward_admitted(const std::string& address, ActiveRequest&& re
   const bool is_send = routing::routed_as(request.command.code) == routing::kSends;
   const auto wait = is_send ? std::chrono::milliseconds(0) : long_poll_time(request);
   if (is_foreign_retry_topic(address, request)) return hide_foreign_retries(std::move(request), wait);
-  if (is_send && !request.command.is_oneway() &&
-      (request.is_copied || admit(address, request.command) != Admission::send))
+  if (request.command.is_oneway()) return oneway_.forward(address, std::move(request));
+  if (is_send && (request.is_copied || admit(address, request.command) != Admission::send))
     return send(address, request.session, std::move(request.command), relay_to(std::move(request.reply)));
   const Endpoint::Load load{.bytes = request.command.body.size(), .waits = wait.count() > 0, .stores = is_send};
   session.forward(address, std::move(request), timeout_ + wait, load);
@@ -182,6 +183,11 @@ std::shared_ptr<remoting::Peer> Dispatcher::oldest_connection(const std::string&
 // Fails the requests now. After 3 s a client would close its connection, which also serves the healthy brokers.
 void Dispatcher::on_ejected(const std::string& address) {
   for (const auto& session : sessions_at(address)) session->abort(address);
+}
+
+void Dispatcher::on_recovered(const std::string& address) {
+  for (const auto& session : sessions_at(address)) session->check_kept_connection(address);
+  held_.release(address);
 }
 
 void Dispatcher::on_sends_stalled(const std::string& address) {

@@ -12,6 +12,7 @@
 #include "proxy/protocol/active_request.h"
 #include "proxy/upstream/health_checks.h"
 #include "proxy/upstream/held_messages.h"
+#include "proxy/upstream/oneway_forwarder.h"
 #include "proxy/upstream/upstream_session.h"
 
 namespace gantry::proxy {
@@ -42,12 +43,14 @@ class Dispatcher {
   std::vector<std::shared_ptr<UpstreamSession>> sessions_at(const std::string& address) const;
   std::shared_ptr<remoting::Peer> oldest_connection(const std::string& address) const;
   void on_ejected(const std::string& address);
+  void on_recovered(const std::string& address);
   void on_sends_stalled(const std::string& address);
 
   net::Scope& scope_;
   BrokerPool& pool_;
   const std::chrono::milliseconds timeout_;
   HeldMessages& held_;
+  OnewayForwarder oneway_;
   HealthChecks health_checks_;
 };
 

@@ -109,14 +109,21 @@ void Registration::broadcast(remoting::Request request, std::chrono::millisecond
 
   for (const auto& [address, connection] : session_.connections()) {
     auto command = is_heartbeat ? heartbeat_for(address, request.command) : std::optional(request.command);
-    if (!command || !connection->peer->is_open() || !connection->endpoint->begin({})) continue;
-    ++current->remaining;
+    if (!command || !connection->peer->is_open()) continue;
     session_.sign(*command);
+    if (!connection->endpoint->begin({})) {
+      // A connection that outlasts an ejection gets no replay, so it must not miss this request.
+      if (connection->upstream->carries_oneway_messages())
+        connection->peer->send_request(std::move(*command), timeout, [](Result<wire::Command>&&) {});
+      continue;
+    }
+    ++current->remaining;
     connection->peer->send_request(std::move(*command), timeout,
                                    [weak_session = session_.weak_from_this(), weak = std::weak_ptr(current),
                                     endpoint = connection->endpoint](Result<wire::Command>&& result) {
                                      const auto session = weak_session.lock();
                                      endpoint->end({}, health_outcome(result, session && !session->is_paused()));
+                                     if (session && !result) session->check_kept_connection(endpoint->address());
                                      if (const auto latest = weak.lock()) latest->on_result(std::move(result));
                                    });
   }

@@ -8,6 +8,7 @@
 #include "proxy/protocol/request_table.h"
 #include "proxy/protocol/responses.h"
 #include "remoting/workload.h"
+#include "rocketmq/probe.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -71,6 +72,7 @@ Result<std::shared_ptr<UpstreamSession::Connection>> UpstreamSession::connect(co
 
   auto connection = std::make_shared<Connection>();
   connection->peer = std::move(*peer);
+  connection->upstream = &dynamic_cast<remoting::UpstreamPeer&>(*connection->peer);
   connection->endpoint = &endpoint;
   endpoint.connected();
   connections_.emplace(address, connection);
@@ -116,15 +118,6 @@ void UpstreamSession::close() {
 
 void UpstreamSession::forward(const std::string& address, remoting::Request&& request,
                               std::chrono::milliseconds timeout, Endpoint::Load load) {
-  if (request.command.is_oneway()) {
-    // The client cannot retry, so the request waits in the socket even if the broker hangs.
-    const auto connection = connect(address, true);
-    sign(request.command);
-    const bool is_sent = connection && (*connection)->peer->send_oneway(std::move(request.command));
-    if (connection) ++(*connection)->endpoint->requests;
-    if (connection && !is_sent) ++(*connection)->endpoint->failures;
-    return request.reply.send(is_sent ? rc::kSuccess : rc::kServiceNotAvailable);  // Only the metrics see this.
-  }
   auto call = std::make_unique<InFlight>();
   call->load = load;
   call->reply = std::move(request.reply);
@@ -194,13 +187,34 @@ void UpstreamSession::finish(InFlight& call, Result<wire::Command>&& result) {
   }
   if (call.load.stores && (result ? result->code != rc::kSuccess && may_be_master_change(*result) : has_client()))
     pool_.on_send_failed(connection.endpoint->address());
+  if (!result && result.error().code == Errc::timeout) check_kept_connection(connection.endpoint->address());
   call.complete(std::move(result));
   if (!client_->is_writable()) pause_reading();
   if (!call.load.waits) release_active();
 }
 
 void UpstreamSession::abort(const std::string& address) {
-  if (const auto found = connections_.find(address); found != connections_.end()) found->second->peer->close();
+  if (const auto found = connections_.find(address); found != connections_.end()) found->second->upstream->abort();
+}
+
+void UpstreamSession::check_kept_connection(const std::string& address) {
+  constexpr std::chrono::seconds kTimeout{2};
+  const auto found = connections_.find(address);
+  if (found == connections_.end()) return;
+  Connection& connection = *found->second;
+  if (!connection.upstream->carries_oneway_messages() || connection.endpoint->health.is_ejected()) return;
+  if (std::exchange(connection.is_being_probed, true)) return;
+  auto on_result = [session = weak_from_this(), weak = std::weak_ptr(found->second)](const auto& response) {
+    const auto self = session.lock();
+    const auto probed = weak.lock();
+    if (!self || !probed) return;
+    probed->is_being_probed = false;
+    if (response || self->is_paused_) return;
+    self->close_if([&](const std::string&, const Connection& one) {
+      return &one == probed.get() && !one.endpoint->health.is_ejected();
+    });
+  };
+  connection.peer->send_request(rocketmq::probe(), kTimeout, std::move(on_result));
 }
 
 void UpstreamSession::fail_sends(const std::string& address, const std::function<bool(const std::string&)>& predicate) {

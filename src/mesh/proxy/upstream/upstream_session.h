@@ -15,6 +15,7 @@
 #include "proxy/upstream/registration.h"
 #include "remoting/forwarding_peer.h"
 #include "remoting/gateway_peer.h"
+#include "remoting/upstream_peer.h"
 
 namespace gantry::proxy {
 
@@ -42,10 +43,12 @@ class UpstreamSession : public std::enable_shared_from_this<UpstreamSession> {
  public:
   struct Connection {
     std::shared_ptr<remoting::Peer> peer;
+    remoting::UpstreamPeer* upstream = nullptr;  // The same object.
     Endpoint* endpoint = nullptr;
     // This client's share of the endpoint's load, without long polls.
     std::size_t requests = 0, bytes = 0, messages = 0;
     std::uint32_t epoch = 0;  // Requests from an earlier epoch no longer count as load.
+    bool is_being_probed = false;
     InFlightList sends;
   };
   using Connections = std::map<std::string, std::shared_ptr<Connection>, std::less<>>;  // By address.
@@ -73,12 +76,16 @@ class UpstreamSession : public std::enable_shared_from_this<UpstreamSession> {
   std::size_t close_if(const std::function<bool(const std::string& address, const Connection&)>& predicate);
   void close();
 
-  // Sends the request, and replies with the broker's response or a transport failure.
+  // Sends a request that is not one-way, and replies with the broker's response or a transport failure.
   void forward(const std::string& address, remoting::Request&& request, std::chrono::milliseconds timeout,
                Endpoint::Load load);
   // Sends a message and leaves the result to the caller, who may retry elsewhere.
   void send(const std::string& address, wire::Command&& message, std::chrono::milliseconds timeout,
             remoting::ResponseCallback on_result);
+
+  // Call it after a timeout or an ejection. A connection that was kept for its one-way messages can stay silent while
+  // its broker responds, as after a network fault. It then delivers them in the background, and a new one replaces it.
+  void check_kept_connection(const std::string& address);
 
   // These complete requests early. The brokers' responses are then discarded.
   void abort(const std::string& address);

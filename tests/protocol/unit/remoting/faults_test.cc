@@ -346,6 +346,24 @@ TEST_F(Faults, GivenAServerThatTakesNothingWhenOnewayRequestsAreDroppedThenTheir
   EXPECT_TRUE((*connection)->is_open());
 }
 
+TEST_F(Faults, GivenOnewayMessagesWhenTheServerIsSilentThenOnlyTheIdleTimeoutClosesTheConnection) {
+  start();
+  std::vector<Request> held;
+  server->handle_others([&](Request request) { held.push_back(std::move(request)); });
+  Client client(io, {.idle_timeout = 1s});
+  const auto with_messages = client.open(address).value(), with_commits = client.open(address).value();
+  with_messages->send_oneway(wire::make_request(wire::request_code::kSendMessageV2));
+  with_commits->send_oneway(wire::make_request(wire::request_code::kUpdateConsumerOffset));
+  int expired = 0;
+  for (const auto& peer : {with_messages, with_commits})
+    peer->send_request(wire::make_request(1), 100ms, [&](const auto&) { ++expired; });
+  with_messages->send_request(wire::make_request(1), 1h, [](const auto&) {});  // It is not idle.
+  ASSERT_TRUE(until([&] { return expired == 2; }));
+  EXPECT_TRUE(with_messages->is_open());
+  EXPECT_FALSE(with_commits->is_open());
+  EXPECT_TRUE(until([&] { return !with_messages->is_open(); }));
+}
+
 // Who takes a closing for the death of the peer must not take ours for it.
 TEST_F(Faults, GivenConnectionsThatEndWhenItIsToldThenThePeersDoingIsToldFromOurs) {
   ServerConfig config;
