@@ -27,7 +27,8 @@ def test_the_container_becomes_ready(binary, authority, tmp_path, name):
         cleanup.callback(server.stop)
         for probe in (container["livenessProbe"]["httpGet"], container["readinessProbe"]["httpGet"]):
             wire.wait_until(lambda probe=probe: get(moved[declared[probe["port"]]], probe["path"]), 60, probe["path"])
-        assert ("(mTLS)" in server.tail()) == (name == "xds-mtls")
+        security = "(mTLS)" if name == "xds-mtls" else "(plaintext)"
+        server.wait_for(lambda _: security in server.tail(), 10, security)  # The log has a thread of its own.
 
 
 def test_the_systemd_unit_is_valid_with_its_configuration():
