@@ -177,7 +177,8 @@ class Fleet(contextlib.ExitStack):
         fields = {"clusterName": CLUSTER, "brokerName": one.name, "brokerId": 1, "designateElect": "false"}
         one.stored_epoch = 1
         for _ in range(100):
-            await self.leader.call(codes.CONTROLLER_ELECT_MASTER, fields)
+            elected = await self.leader.call(codes.CONTROLLER_ELECT_MASTER, fields)
+            one.epoch = int(elected.fields.get("masterEpoch", one.epoch))
             await self.report(one, {1, 2, 3})
             if one.stored_epoch > 1:
                 return
@@ -283,7 +284,7 @@ class Fleet(contextlib.ExitStack):
             if not one.notified:
                 one.measured.add(broker)
             body = {"brokerName": one.name, "brokerId": role_id, "maxOffset": PRESENT_OFFSETS[broker]}
-            body["epochList"] = [{"epoch": 1, "startOffset": 0}]
+            body |= {"clusterName": CLUSTER, "epochList": [{"epoch": 1, "startOffset": 0}]}
         elif request.code == GET_HA_STATUS:
             members = one.stored if one.master == 1 else one.connected
             body = {"master": role_id == 0, "inSyncSlaveNums": len(one.stored) - 1}

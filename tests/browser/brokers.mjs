@@ -54,18 +54,20 @@ export class Broker {
     broker.beat();
     broker.timer = setInterval(() => broker.beat(), 300);
     await broker.ask('register', { clusterName: cluster, brokerName: name, brokerId: broker.id, brokerAddress: broker.address });
-    await broker.ask('elect', { clusterName: cluster, brokerName: name, brokerId: broker.id, designateElect: false });
+    const elected = await broker.ask('elect', { clusterName: cluster, brokerName: name, brokerId: broker.id, designateElect: false });
+    broker.epoch = Number(elected.extFields.masterEpoch);
+    broker.beat();
     return broker;
   }
   static count = 0;
 
   constructor(cluster, name) {
-    Object.assign(this, { cluster, name, epoch: 1, offset: 1_000_000, waiting: new Map(), received: Buffer.alloc(0), opaque: 0 });
+    Object.assign(this, { cluster, name, epoch: 0, offset: 1_000_000, waiting: new Map(), received: Buffer.alloc(0), opaque: 0 });
   }
 
   /** Of the master: these are in sync. */
-  async inSync(epoch, ids, syncEpoch) {
-    return this.ask('alter', { brokerName: this.name, masterBrokerId: this.id, masterEpoch: epoch }, { syncStateSet: ids, syncStateSetEpoch: syncEpoch });
+  async inSync(ids, syncEpoch) {
+    return this.ask('alter', { brokerName: this.name, masterBrokerId: this.id, masterEpoch: this.epoch }, { syncStateSet: ids, syncStateSetEpoch: syncEpoch });
   }
 
   beat() {

@@ -83,8 +83,8 @@ describe('the page of a real gantry controller', () => {
     const [a1, a2] = [await join_(port, 'orders-a'), await join_(port, 'orders-a')];
     const [b1, b2] = [await join_(port, 'orders-b'), await join_(port, 'orders-b')];
     await join_(port, 'invoices-a');
-    await a1.inSync(1, [1, 2], 1);
-    await b1.inSync(1, [1, 2], 1);
+    await a1.inSync([1, 2], 1);
+    await b1.inSync([1, 2], 1);
     assert.equal(a2.id, 2);
     const { page, errors, requests } = await opened(url);
     await until('all healthy', async () => /All 3 sets with a master are healthy/.test(await page.getByTestId('status').innerText()));
@@ -98,10 +98,10 @@ describe('the page of a real gantry controller', () => {
     await until('its elections', async () => /instead of 1: the connection of the master closed/.test(await details.innerText()));
     const text = await details.innerText();
     assert.match(text, /1 127\.9\.\S+ offline not in sync/);
-    assert.match(text, /2 127\.9\.\S+ master alive in sync epoch 1, offset [\d,]+/);
+    assert.match(text, new RegExp(String.raw`2 127\.9\.\S+ master alive in sync epoch ${b2.epoch}, offset [\d,]+`));
     assert.match(text, /the first master of the set/);
-    assert.match(text, /2: elected \(in sync, epoch 1/);
-    assert.match(await page.getByTestId('elections').innerText(), /orders-b\s*master 2 \(epoch 2\) instead of 1/);
+    assert.match(text, new RegExp(String.raw`2: elected \(in sync, epoch ${b2.epoch},`));
+    assert.match(await page.getByTestId('elections').innerText(), new RegExp(String.raw`orders-b\s*master 2 \(epoch ${b2.epoch + 1}\) instead of 1`));
     await picture(page, 'controller-sets', { fullPage: true });
     const dark = await opened(page.url(), { scheme: 'dark' });
     await until('dark', async () => (await dark.page.getByTestId('details').count()) === 1 && /elected/.test(await dark.page.getByTestId('details').innerText()));

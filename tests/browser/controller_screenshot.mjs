@@ -32,8 +32,8 @@ try {
     brokers.push(await Broker.join(port, 'Shop', name));
   }
   const [masterA, , masterB] = brokers;
-  await masterA.inSync(1, [1, 2], 1);
-  await masterB.inSync(1, [1, 2], 1);
+  await masterA.inSync([1, 2], 1);
+  await masterB.inSync([1, 2], 1);
   masterB.die();
 
   const { page } = await open(browser, url);

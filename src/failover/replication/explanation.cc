@@ -77,14 +77,14 @@ std::string line_of(const Candidate& candidate) {
 }
 
 std::vector<std::string> explain(const ReplicaSet& set) {
-  if (set.elections.empty()) {
+  if (set.history().empty()) {
     return {fmt::format("{} never had a master: the first of its brokers that asks becomes it", set.broker_name)};
   }
-  std::vector<std::string> lines{line_of(set.elections.back())};
+  std::vector<std::string> lines{line_of(set.history().back())};
   if (!set.stopped_for_switch()) {
     for (const Candidate& candidate : set.candidates) lines.push_back("  " + line_of(candidate));
   }
-  for (const ElectionRecord& record : set.elections | std::views::reverse | std::views::drop(1)) {
+  for (const ElectionRecord& record : set.history() | std::views::reverse | std::views::drop(1)) {
     lines.push_back("before: " + line_of(record));
   }
   return lines;

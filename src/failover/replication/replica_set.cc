@@ -55,6 +55,12 @@ std::string_view ReplicaSet::address_of(std::int64_t broker_id) const {
   return found != nullptr ? std::string_view(found->address) : std::string_view();
 }
 
+std::span<const ElectionRecord> ReplicaSet::history() const {
+  const bool begins_with_creation = !elections.empty() && elections.front().reason == ElectionReason::imported &&
+                                    (sync_state_set.empty() || (elections.size() > 1 && elections[1].first));
+  return std::span(elections).subspan(begins_with_creation ? 1 : 0);
+}
+
 std::string_view ReplicaSet::master_address() const { return master_id ? address_of(*master_id) : std::string_view(); }
 
 }  // namespace gantry::replication

@@ -101,6 +101,9 @@ struct ReplicaSet {
   std::string_view address_of(std::int64_t broker_id) const;  // empty: not registered
   std::string_view master_address() const;                    // empty: no master
 
+  // `elections` without the import that only set the epoch of the first master.
+  std::span<const ElectionRecord> history() const;
+
   bool superseded(const BrokerFacts& broker) const { return is_superseded(members, broker.broker_id, broker.alive); }
   bool stopped_for_switch() const { return !elections.empty() && elections.back().is_planned_stop(); }
   bool unconfirmed() const { return !elections.empty() && elections.back().is_restore(); }

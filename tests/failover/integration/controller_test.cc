@@ -16,6 +16,11 @@ using testing::HasSubstr;
 TEST_F(Controllers, GivenAnyNodeWhenAskedThenItAnswersReadsAndWritesAlike) {
   const std::size_t follower = (*leader() + 1) % 3;
   const std::string& door = addresses[follower];
+  const auto seconds_since_2026 = [] {
+    const std::chrono::sys_days start = std::chrono::year(2026) / 1 / 1;
+    return (std::chrono::system_clock::now() - start) / 1s;
+  };
+  const auto began = seconds_since_2026();
   const auto& first = join("a", "127.9.0.1:1", door);
   const auto& second = join("a", "127.9.0.2:1", door);
   EXPECT_EQ(first.id, 1);
@@ -23,7 +28,8 @@ TEST_F(Controllers, GivenAnyNodeWhenAskedThenItAnswersReadsAndWritesAlike) {
   auto elected = elect("a", 1, door);
   ASSERT_TRUE(elected) << elected.error().error.message;
   EXPECT_EQ(elected->master.master_broker_id, 1);
-  EXPECT_EQ(elected->master.master_epoch, 1);
+  EXPECT_GE(elected->master.master_epoch, began);
+  EXPECT_LE(elected->master.master_epoch, seconds_since_2026());
   ASSERT_TRUE(in_sync("a", {1, 2}, door));
   for (const std::string& address : addresses) {
     auto info = ask(client->replica_info("a", address));
@@ -38,9 +44,9 @@ TEST_F(Controllers, GivenWhatIsRefusedThenTheCodeIsTheDocumentedOneAndTheRemarkS
   ASSERT_TRUE(elect("a", 1, {}));
   const std::pair<std::int32_t, ControllerResult<rocketmq::AlteredSyncStateSet>> refused[] = {
       {rc::kControllerFencedMasterEpoch, alter("a", 1, 7, {1, 2}, 1, {})},
-      {rc::kControllerFencedSyncStateSetEpoch, alter("a", 1, 1, {1, 2}, 9, {})},
-      {rc::kControllerInvalidMaster, alter("a", 2, 1, {1, 2}, 1, {})},
-      {rc::kControllerInvalidReplicas, alter("a", 1, 1, {1, 5}, 1, {})},
+      {rc::kControllerFencedSyncStateSetEpoch, alter("a", 1, first_epoch["a"], {1, 2}, 9, {})},
+      {rc::kControllerInvalidMaster, alter("a", 2, first_epoch["a"], {1, 2}, 1, {})},
+      {rc::kControllerInvalidReplicas, alter("a", 1, first_epoch["a"], {1, 5}, 1, {})},
   };
   for (const auto& [code, answer] : refused) {
     ASSERT_FALSE(answer) << code;
@@ -141,14 +147,15 @@ TEST_F(Controllers, GivenAMasterWhoseConnectionClosesThenAnotherInSyncIsMasterWi
   }));
   // Only the leader logs the election, and a follower can apply it and respond first.
   const auto logs = [&] { return log(0) + log(1) + log(2); };
-  ASSERT_TRUE(eventually([&] { return logs().contains("master 2 (epoch 2)"); })) << logs();
+  const std::string election = fmt::format("master 2 (epoch {})", first_epoch["a"] + 1);
+  ASSERT_TRUE(eventually([&] { return logs().contains(election); })) << logs();
   // a node that has just stood still does not take the end of a connection for the end of its broker
   const bool stood_still = logs().find("this process was stalled") != std::string::npos;
   if (!stood_still) {
     EXPECT_THAT(logs(), HasSubstr("the connection of the master closed"));
   }
   const auto info = ask(client->replica_info("a"));
-  EXPECT_EQ(info->master.master_epoch, 2);
+  EXPECT_EQ(info->master.master_epoch, first_epoch["a"] + 1);
   EXPECT_THAT(info->in_sync.sync_state_set, ElementsAre(2));
 }
 
@@ -178,7 +185,7 @@ TEST_F(Controllers, GivenAMasterWhoseConnectionWeCloseThenItStaysMaster) {
   const auto info = ask(client->replica_info("a"));
   ASSERT_TRUE(info);
   EXPECT_EQ(info->master.master_broker_id, 1);
-  EXPECT_EQ(info->master.master_epoch, 1);
+  EXPECT_EQ(info->master.master_epoch, first_epoch["a"]);
 }
 
 TEST_F(Controllers, GivenALeaderThatIsKilledThenAnswersStayTrueAndTheNodeComesBack) {
@@ -194,7 +201,7 @@ TEST_F(Controllers, GivenALeaderThatIsKilledThenAnswersStayTrueAndTheNodeComesBa
   }));
   auto info = ask(client->replica_info("a", survivor));
   ASSERT_TRUE(info) << info.error().error.message;
-  EXPECT_EQ(info->master.master_epoch, 1);
+  EXPECT_EQ(info->master.master_epoch, first_epoch["a"]);
 
   start(killed);
   ASSERT_TRUE(eventually_asked([&] {
@@ -216,7 +223,7 @@ TEST_F(Controllers, GivenAllNodesAreKilledWhenTheyComeBackThenNothingAnsweredIsL
     const std::string name = "set-" + std::to_string(set);
     auto info = ask(client->replica_info(name));
     ASSERT_TRUE(info) << name << ": " << info.error().error.message;
-    EXPECT_EQ(info->master.master_epoch, 1) << name;
+    EXPECT_EQ(info->master.master_epoch, first_epoch[name]) << name;
     EXPECT_EQ(info->master.master_address, "127.9.0.1:" + std::to_string(set + 1));
   }
 }
@@ -328,7 +335,7 @@ TEST_F(LeaseControllers, GivenALeaseThenReadsSeeEveryWriteAndTheyEndWithTheQuoru
     std::vector<std::int64_t> ids;
     for (std::int64_t id = 1; id <= epoch; ++id) ids.push_back(id);
     ASSERT_TRUE(eventually_asked([&] {  // its heartbeat has come
-      return alter("a", 1, 1, ids, epoch - 1, {}).has_value();
+      return alter("a", 1, first_epoch["a"], ids, epoch - 1, {}).has_value();
     }));
   }
   for (std::size_t n = 0; n < 3; ++n) {
@@ -389,7 +396,7 @@ TEST_F(SecuredControllers, GivenBrokersInPlainThenTheyWorkAsEverAndOnlyOperators
     EXPECT_THAT(ended.err, HasSubstr(c.error ? c.error : "")) << c.what;
     EXPECT_EQ(ended.err.find("secret\""), std::string::npos);
   }
-  EXPECT_EQ(ask(client->replica_info("a"))->master.master_epoch, 3);
+  EXPECT_EQ(ask(client->replica_info("a"))->master.master_epoch, first_epoch["a"] + 2);
 }
 
 TEST_F(SecuredControllers, GivenAnOperatorAtAFollowerThenItIsHandedOnAndAForgedMarkOfThatOpensNothing) {
@@ -660,7 +667,7 @@ TEST_F(Controllers, GivenTheCommandsOfAnOperatorThenTheyShowNodesSetsAndReasonsA
   EXPECT_EQ(json::parse(elected.out).at("master_id"), 2);
   const Ended why = run({"explain", "a"});
   ASSERT_EQ(why.code, 0) << why.err;
-  EXPECT_THAT(why.out, HasSubstr("master 2 (epoch 2) instead of 1"));
+  EXPECT_THAT(why.out, HasSubstr(fmt::format("master 2 (epoch {}) instead of 1", first_epoch["a"] + 1)));
   EXPECT_EQ(run({"explain", "nobody"}).code, 1);
 
   kill_node((*leader() + 1) % 3);

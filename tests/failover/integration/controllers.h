@@ -128,7 +128,9 @@ class Controllers : public testing::Test {
     header.cluster_name = "c";
     header.broker_name = name;
     header.broker_id = id;
-    return ask(client->elect_master(header, to));
+    auto elected = ask(client->elect_master(header, to));
+    if (elected) first_epoch.try_emplace(name, elected->master.master_epoch.value_or(0));
+    return elected;
   }
   ControllerResult<rocketmq::AlteredSyncStateSet> alter(const std::string& name, std::int64_t master,
                                                         std::int32_t epoch, std::vector<std::int64_t> ids,
@@ -170,6 +172,7 @@ class Controllers : public testing::Test {
   std::vector<std::unique_ptr<Running>> nodes;
   std::shared_ptr<ControllerClient> client;
   std::vector<std::unique_ptr<Broker>> brokers;
+  std::map<std::string, std::int32_t> first_epoch;  // By set, as elect() was told.
 };
 
 }  // namespace gantry::integration

@@ -35,7 +35,7 @@ bool matches(const SetView& view, const SetQuery& query) {
 }
 
 std::int64_t changed_at_ms(const SetView& view) {
-  return view.set.elections.empty() ? 0 : view.set.elections.back().proposed_at_ms;
+  return view.set.history().empty() ? 0 : view.set.history().back().proposed_at_ms;
 }
 
 json::object election_json(const ElectionRecord& record) {
@@ -66,7 +66,7 @@ json::object row_json(const SetView& view) {
   }
   json::object row = json_of(set);
   row["state"] = to_string(shown_state(view));
-  row["changed_at_ms"] = set.elections.empty() ? json::value(nullptr) : json::value(changed_at_ms(view));
+  row["changed_at_ms"] = set.history().empty() ? json::value(nullptr) : json::value(changed_at_ms(view));
   row["replicas"] = std::move(replicas);
   return row;
 }
@@ -185,7 +185,7 @@ Result<json::object> set_json(const std::vector<SetView>& sets, std::string_view
     return fail(Errc::not_found, "set {} is not known to this controller", name);
   json::object object = row_json(*found);
   json::array elections;
-  for (const ElectionRecord& record : found->set.elections | std::views::reverse)
+  for (const ElectionRecord& record : found->set.history() | std::views::reverse)
     elections.push_back(election_json(record));
   object["elections"] = std::move(elections);
   json::array candidates;
@@ -207,7 +207,7 @@ json::object elections_json(const std::vector<SetView>& sets, const ElectionQuer
   std::vector<Row> rows;
   for (const SetView& view : sets) {
     if (!query.search.empty() && !named(view, query.search)) continue;
-    for (const ElectionRecord& record : view.set.elections) rows.push_back({&view, &record});
+    for (const ElectionRecord& record : view.set.history()) rows.push_back({&view, &record});
   }
   const auto newest = [](const Row& row) { return std::pair(row.record->proposed_at_ms, row.record->master_epoch); };
   const std::size_t shown = std::min(query.limit, rows.size());

@@ -123,10 +123,12 @@ Alert other_messages_alert(std::string_view set, std::string_view slave_address,
 }
 
 Alert stuck_slave_alert(const replication::ReplicaSet& set, const replication::BrokerFacts& slave) {
-  return {"slave_stuck", false,
-          fmt::format("the slave {} of {} stays at epoch {}, and does not follow its master",
-                      set.address_of(slave.broker_id), set.broker_name, slave.epoch),
-          "restart it if its store.log says \"is not align\"; otherwise check its network to the master"};
+  return {
+      "slave_stuck", false,
+      fmt::format("the slave {} of {} stays at epoch {}, and does not follow its master",
+                  set.address_of(slave.broker_id), set.broker_name, slave.epoch),
+      "restart it if its store.log says \"is not align\"; if it says \"Failed to find a consistent point\", it holds "
+      "an unrelated log, so save its messages and move its store aside; otherwise check its network to the master"};
 }
 
 Alert loss_alert(const replication::ReplicaSet& set, std::int64_t bytes) {

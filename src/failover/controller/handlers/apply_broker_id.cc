@@ -2,6 +2,7 @@
 #include "controller/config/config.h"
 #include "controller/forwarding/answers.h"
 #include "controller/elections/failover_monitor.h"
+#include "controller/elections/new_sets.h"
 #include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
@@ -41,8 +42,8 @@ void apply_for_id(ControllerContext& controller, remoting::Request request, bool
   }
   replication::ApplyBrokerId command{header->cluster_name, header->broker_name, header->applied_broker_id,
                                      std::move(header->register_check_code)};
-  controller.replica.request(
-      std::move(command), [&monitor, reply = std::move(request.reply), cluster_name = header->cluster_name,
+  request_broker_id(
+      controller.replica, std::move(command), [&monitor, reply = std::move(request.reply), cluster_name = header->cluster_name,
                            name = header->broker_name](const Result<replication::Applied>& applied) mutable {
         if (!applied) return refuse(reply, applied.error());
         if (applied->outcome.changed) monitor.on_broker_id_assigned(name);

@@ -9,6 +9,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"sort"
 	"strings"
 
@@ -238,6 +239,29 @@ func stepElect(s state, in Input, out Output, unknown bool) (bool, state) {
 	return unknown || (out.Code == success && s.tells(out) && out.MasterEpoch == s.masterEpoch && out.SyncEpoch == s.syncEpoch), s
 }
 
+// fromEpochOne renumbers the master epochs of one set so that the first is 1. The leader takes that one from its clock.
+func fromEpochOne(set []porcupine.Operation) []porcupine.Operation {
+	first := math.MaxInt
+	for _, operation := range set {
+		switch out := operation.Output.(Output); {
+		case out.HasMaster:
+			first = min(first, out.MasterEpoch)
+		case out.MasterEpoch != 0: // before the first election
+			first = min(first, out.MasterEpoch+1)
+		}
+	}
+	for i, operation := range set {
+		in, out := operation.Input.(Input), operation.Output.(Output)
+		for _, epoch := range []*int{&in.MasterEpoch, &out.MasterEpoch} {
+			if *epoch != 0 {
+				*epoch -= first - 1
+			}
+		}
+		set[i].Input, set[i].Output = in, out
+	}
+	return set
+}
+
 var controllerModel = porcupine.Model{
 	Init: func() interface{} { return state{next: 1} },
 	Step: func(s, in, out interface{}) (bool, interface{}) {
@@ -257,7 +281,7 @@ var controllerModel = porcupine.Model{
 		sort.Strings(names)
 		var out [][]porcupine.Operation
 		for _, name := range names {
-			out = append(out, sets[name])
+			out = append(out, fromEpochOne(sets[name]))
 		}
 		return out
 	},

@@ -37,6 +37,17 @@ func founded(more ...line) []Operation {
 	return history
 }
 
+func shifted(by int, history []Operation) []Operation {
+	for i := range history {
+		for _, epoch := range []*int{&history[i].Input.MasterEpoch, &history[i].Output.MasterEpoch} {
+			if *epoch != 0 {
+				*epoch += by
+			}
+		}
+	}
+	return history
+}
+
 func alter(master int64, masterEpoch, syncEpoch int, inSync ...int64) Input {
 	return Input{Code: alterSyncStateSet, ID: master, MasterEpoch: masterEpoch, SyncEpoch: syncEpoch, InSync: idsOf(inSync)}
 }
@@ -67,6 +78,8 @@ func TestGivenHistoriesThenTheCheckerAcceptsTheTrueAndRefusesTheFalse(t *testing
 		{"an election", founded(line{100, 109, alter(1, 1, 1, 1, 2), altered}, line{110, 119, designate, told(2, 2, 3, 2)}, line{120, 129, read, told(2, 2, 3, 2)}), "linearizable"},
 		{"an election of who is not in sync", founded(line{100, 109, designate, told(2, 2, 2, 2)}), "violated"},
 		{"two masters in one epoch", founded(line{100, 109, alter(1, 1, 1, 1, 2), altered}, line{110, 119, designate, told(2, 2, 3, 2)}, line{120, 129, read, told(1, 2, 3, 2)}), "violated"},
+		{"a first epoch from the clock", shifted(500, founded(line{100, 109, alter(1, 1, 1, 1, 2), altered}, line{110, 119, designate, told(2, 2, 3, 2)})), "linearizable"},
+		{"a skipped epoch after it", shifted(500, founded(line{100, 109, alter(1, 1, 1, 1, 2), altered}, line{110, 119, designate, told(2, 3, 3, 2)})), "violated"},
 		{"an id given twice", founded(line{100, 109, Input{Code: applyBrokerID, ID: 3, Owner: 3}, Output{}}, line{110, 119, Input{Code: applyBrokerID, ID: 3, Owner: 4}, Output{}}), "violated"},
 		{"an id applied for again by its owner", founded(line{100, 109, Input{Code: applyBrokerID, ID: 2, Owner: 2}, Output{}}), "linearizable"},
 		{"the next id is a used one", founded(line{100, 109, Input{Code: nextBrokerID}, Output{Next: 2}}), "violated"},

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from support import gantry, ports, replicas, wire
+from support import codes, gantry, ports, replicas, wire
 from support.controller_node import ControllerNode
 from test_controller_relay import make_leader, start_controllers
 
@@ -84,6 +84,18 @@ def catch_up(nodes: list[ControllerNode], name: str) -> None:
         wait_for_master(nodes[0], name, {1, 2, 3}, epoch_min=21)
 
 
+def create_set(nodes: list[ControllerNode], name: str) -> int:
+    """Lets a new broker become the first master of a set, and returns its epoch."""
+    broker = {"id": 1, "address": ports.free_address()}
+    fields = {"clusterName": "c", "brokerName": name, "brokerId": "1", "appliedBrokerId": "1"}
+    fields["registerCheckCode"] = f"{broker['address']};1"
+    wire.wait_until(
+        lambda: wire.call(nodes[0].address, codes.CONTROLLER_APPLY_BROKER_ID, fields).code == 0, 60, "an ID"
+    )
+    with beating(nodes, name, broker, 0):
+        return int(wire.call(nodes[0].address, codes.CONTROLLER_ELECT_MASTER, fields).fields["masterEpoch"])
+
+
 @pytest.mark.long
 @pytest.mark.seconds(3600)  # The released binary may have to be built first.
 def test_both_releases_apply_and_replay_the_log_alike(binary: pathlib.Path, tmp_path: pathlib.Path) -> None:
@@ -93,7 +105,9 @@ def test_both_releases_apply_and_replay_the_log_alike(binary: pathlib.Path, tmp_
         new.upgrade()
         make_leader(old)
         fail_over(nodes, "old-leader", [1, 2, 3], {2, 3})
+        assert create_set(nodes, "created-by-old") >= 1
         make_leader(new)
+        assert create_set(nodes, "created-by-new") > 1
         fail_over(nodes, "new-leader", [1, 2, 3], {2, 3})
         fail_over(nodes, "forced", [1], {None})
         catch_up(nodes, "caught-up")
@@ -104,8 +118,28 @@ def test_both_releases_apply_and_replay_the_log_alike(binary: pathlib.Path, tmp_
 
         # With their brokers stopped, all sets lose their masters, and nothing changes after that.
         state = wire.wait_until(agreed, 90, "the same state on all nodes")
-        assert len(state) == 4
+        assert len(state) == 6
         old.upgrade()
         last.kill()  # Without a snapshot at exit, the release replays the new leader's entries.
         last.start().wait_until_ready()
         assert [stored_state(node) for node in nodes] == [state] * 3
+
+
+@pytest.mark.long
+@pytest.mark.seconds(3600)
+def test_every_node_can_lead_at_each_step_of_an_upgrade_and_its_rollback(
+    binary: pathlib.Path, tmp_path: pathlib.Path
+) -> None:
+    released = subprocess.check_output([gantry.ROOT / "tools/released-binary"], text=True).strip()
+    with contextlib.ExitStack() as stack:
+        nodes = start_controllers(stack, tmp_path, released)
+        created = 0
+        for executable in None, released:
+            for restarted in nodes:
+                restarted.upgrade(executable)
+                for leader in nodes:
+                    make_leader(leader)
+                    created += 1
+                    assert create_set(nodes, f"set-{created}") >= 1
+        for node in nodes:
+            wire.wait_until(lambda node=node: len(stored_state(node)) == created, 30, "every set on every node")

@@ -159,13 +159,42 @@ def test_brokers_that_find_the_controller_two_minutes_late_keep_their_messages(p
         empty = replicas.Replica(tmp_path / "empty-broker", namesrv, node.address)
         stack.callback(empty.kill)
         replicas.wait_for_state([node.address], lambda state: state["master"], 90, "a master")
-        # Brokers follow only a higher epoch than their own.
-        empty.kill()
-        empty.start()
-        replicas.wait_for_state([node.address], lambda state: state["master"] and state["epoch"] > 1, 90, "its return")
 
         for broker in master, slave:
             wire.call(broker.address, codes.UPDATE_BROKER_CONFIG, body=f"controllerAddr={node.address}".encode())
         wire.wait_until(lambda: node.status()["unknown_brokers"] or time.sleep(1), 150, "the old brokers")
         time.sleep(60)  # They find the leader within 10 s, poll it every 5 s, and get an address every 30 s.
         assert [log_end(master), log_end(slave)] == [stored, stored]
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_an_old_master_that_takes_a_new_brokers_id_keeps_its_messages(peer, tmp_path):
+    with orphaned_set(tmp_path) as (_, namesrv, master, slave), contextlib.ExitStack() as stack:
+        stored, old_id = log_end(master), stored_id(master)
+        slave.kill()
+        master.terminate(60)
+        node = stack.enter_context(start_empty(tmp_path, ports.free_address(), "--new-set-wait", "0s"))
+        new = [replicas.Replica(tmp_path / f"new-{n}", namesrv, node.address) for n in range(2)]
+        for broker in new:
+            stack.callback(broker.kill)
+        replicas.wait_for_state([node.address], lambda state: len(state["in_sync"]) == 2, 120, "the new set")
+        next(broker for broker in new if stored_id(broker) == old_id).kill()
+        replicas.wait_for_state([node.address], lambda state: state["in_sync"] == [3 - old_id], 60, "one broker")
+
+        old = replicas.Replica(master.directory, namesrv, node.address, port=master.port)
+        stack.callback(old.kill)
+        old.up()
+
+        def has_outcome():
+            time.sleep(1)
+            stuck = any(alert["kind"] == "slave_stuck" for alert in node.status()["alerts"])
+            return stuck or len(replicas.state(node.address)["in_sync"]) == 2
+
+        wire.wait_until(has_outcome, 120, "the alert, or the old master in the sync-state set")
+        assert log_end(old) == stored > 0
+        assert replicas.state(node.address)["in_sync"] == [3 - old_id]
+
+
+def stored_id(broker):
+    return int((broker.directory / "store/brokerIdentity").read_text().split("#")[-1])
