@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "controller/config/properties.h"
+#include "controller/elections/broker_settings.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/controller_client.h"
 #include "wire/codes.h"
@@ -17,10 +18,28 @@ namespace {
 constexpr std::chrono::seconds kSlaveWaitMax{15};  // Apache's slaves copy at least every 13 s.
 constexpr std::chrono::milliseconds kSlavePollInterval{500};
 
-boost::asio::awaitable<bool> broker_responds(rocketmq::Cluster& cluster, std::string address) {
-  wire::Command request = wire::make_request(wire::request_code::kGetBrokerRuntimeInfo);
+// A name server lists a broker whose host has vanished for two more minutes, and another broker can get its address
+// sooner. Returns that other broker's description, or an empty text. A broker that denies its settings to this user is
+// taken for the listed one.
+boost::asio::awaitable<Result<std::string>> other_broker_at(rocketmq::Cluster& cluster, const wire::ClusterInfo& info,
+                                                            std::string name, std::string address) {
+  wire::Command request = wire::make_request(wire::request_code::kGetBrokerConfig);
+  request.fields.add("bname", name);  // A proxy serves several brokers at one address.
   const auto response = co_await cluster.call(std::move(address), std::move(request));
-  co_return response.has_value();
+  if (!response) co_return std::unexpected(response.error());
+  const auto settings = controller::broker_profile_of(*response).settings;
+  if (!settings || settings->broker_name.empty()) co_return std::string();
+  const auto listed = info.cluster_addr_table.find(settings->cluster_name);
+  if (settings->broker_name == name && listed != info.cluster_addr_table.end() &&
+      std::ranges::contains(listed->second, name))
+    co_return std::string();
+  co_return fmt::format("broker {:?} of cluster {:?}", settings->broker_name, settings->cluster_name);
+}
+
+boost::asio::awaitable<bool> replica_runs(rocketmq::Cluster& cluster, const wire::ClusterInfo& info, std::string name,
+                                          std::string address) {
+  const auto other = co_await other_broker_at(cluster, info, std::move(name), std::move(address));
+  co_return other && other->empty();
 }
 
 boost::asio::awaitable<std::vector<Slave>> running_slaves(std::shared_ptr<rocketmq::Cluster> cluster,
@@ -34,7 +53,7 @@ boost::asio::awaitable<std::vector<Slave>> running_slaves(std::shared_ptr<rocket
     if (master == nullptr || (!brokers.empty() && !brokers.contains(name))) continue;
     for (const auto& [id, address] : set.broker_addrs) {
       if (address == *master) continue;
-      const bool runs = co_await broker_responds(*cluster, address);
+      const bool runs = co_await replica_runs(*cluster, *info, name, address);
       if (runs) slaves.push_back({name, address, *master});
     }
   }
@@ -66,30 +85,58 @@ boost::asio::awaitable<Result<std::set<std::string>>> members_at_controllers(roc
   co_return addresses;
 }
 
-// Adds the set's running slaves to `slaves`, and returns what would keep a deletion from its other replicas.
-boost::asio::awaitable<std::vector<std::string>> find_slaves(rocketmq::Cluster& cluster, std::string name,
-                                                             wire::BrokerData set, std::set<std::string>& slaves) {
+// Adds the set's running slaves to `slaves`, and returns what would keep a deletion from its other replicas. The
+// controllers keep a replica's address for ever, so their list only shows who is missing.
+boost::asio::awaitable<std::vector<std::string>> find_slaves(rocketmq::Cluster& cluster, const wire::ClusterInfo& info,
+                                                             std::string name, std::set<std::string>& slaves) {
   std::vector<std::string> obstacles;
-  std::set<std::string> addresses;
-  for (const auto& [id, address] : set.broker_addrs) addresses.insert(address);
-  if (const std::string* master = rocketmq::master_of(set)) {
+  std::set<std::string> missing;
+  const wire::BrokerData& set = info.broker_addr_table.at(name);
+  const std::string* master = rocketmq::master_of(set);
+  if (master != nullptr) {
     auto members = co_await members_at_controllers(cluster, name, *master);
-    if (members) addresses.merge(*members);
+    if (members) missing = std::move(*members);
     if (!members)
       obstacles.push_back(fmt::format("the replicas of {} cannot be listed: {}", name, members.error().message));
-    addresses.erase(*master);
+    missing.erase(*master);
   } else {
     obstacles.push_back(fmt::format("broker {} has no master", name));
   }
-  for (const std::string& address : addresses) {
-    const bool runs = co_await broker_responds(cluster, address);
-    if (runs) slaves.insert(address);
-    if (!runs) obstacles.push_back(fmt::format("replica {} of {} is down", address, name));
+  for (const auto& [id, address] : set.broker_addrs) {
+    if (master != nullptr && address == *master) continue;
+    if (co_await replica_runs(cluster, info, name, address)) {
+      slaves.insert(address);
+      missing.erase(address);
+    } else {
+      missing.insert(address);
+    }
   }
+  for (const std::string& address : missing)
+    obstacles.push_back(fmt::format("replica {} of {} is down", address, name));
   co_return obstacles;
 }
 
 }  // namespace
+
+boost::asio::awaitable<Result<void>> confirm_masters(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                     std::set<std::string> brokers) {
+  rocketmq::AdminQueries admin(cluster);
+  const auto info = co_await admin.cluster_info();
+  if (!info) co_return std::unexpected(info.error());
+  for (const auto& [name, set] : info->broker_addr_table) {
+    const std::string* master = rocketmq::master_of(set);
+    if (master == nullptr || (!brokers.empty() && !brokers.contains(name))) continue;
+    // The command itself reports a master that does not respond.
+    const auto other = co_await other_broker_at(*cluster, *info, name, *master);
+    if (other && !other->empty()) {
+      co_return fail(Errc::unavailable,
+                     "the name servers list {} as the master of {}, but {} runs there; nothing was changed; try again "
+                     "once they have dropped that address, which takes about two minutes",
+                     *master, name, *other);
+    }
+  }
+  co_return Result<void>{};
+}
 
 boost::asio::awaitable<void> wait_for_slaves(std::shared_ptr<rocketmq::Cluster> cluster, std::set<std::string> brokers,
                                              std::function<boost::asio::awaitable<bool>(Slave)> has_change) {
@@ -119,7 +166,7 @@ boost::asio::awaitable<Result<std::set<std::string>>> slaves_for_deletion(std::s
   std::set<std::string> slaves;
   for (const auto& [name, set] : info->broker_addr_table) {
     if (!brokers.empty() && !brokers.contains(name)) continue;
-    const std::vector<std::string> obstacles = co_await find_slaves(*cluster, name, set, slaves);
+    const std::vector<std::string> obstacles = co_await find_slaves(*cluster, *info, name, slaves);
     for (const std::string& obstacle : obstacles) {
       if (!is_forced) {
         co_return fail(Errc::unavailable,

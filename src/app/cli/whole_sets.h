@@ -1,4 +1,4 @@
-// Makes a change of a topic or group reach every replica, so that a change of master cannot undo it.
+// Makes a change of a topic or group reach every replica, so that a change of master cannot undo it, and no other broker.
 //
 // `brokers` names the replica sets that a change concerns. If it is empty, the change concerns all.
 #pragma once
@@ -18,6 +18,10 @@ struct Slave {
   std::string address;
   std::string master;  // its master's address
 };
+
+// Fails if another cluster's or set's broker responds at the address of a master. Call it before the first change.
+boost::asio::awaitable<Result<void>> confirm_masters(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                     std::set<std::string> brokers);
 
 // Slaves copy definitions and offsets from their master at intervals. This waits until `has_change` is true for each
 // slave that runs, and prints a warning for those that are left after 15 s.

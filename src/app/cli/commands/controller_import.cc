@@ -16,6 +16,7 @@
 #include "cli/connection.h"
 #include "cli/output.h"
 #include "cli/values.h"
+#include "controller/elections/broker_requests.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/controller_export.h"
 #include "wire/codes.h"
@@ -150,7 +151,7 @@ class Import {
     std::vector<ExportedSet> sure;
     for (ExportedSet& set : export_.sets) {
       std::int64_t newest = -1;
-      for (const auto& [id, address] : set.replicas) newest = std::max(newest, co_await epoch_of(address));
+      for (const auto& [id, address] : set.replicas) newest = std::max(newest, co_await epoch_of(set, address));
       if (newest > set.master_epoch) {
         export_.not_learned.emplace(
             set.broker_name,
@@ -164,21 +165,11 @@ class Import {
     export_.sets = std::move(sure);
   }
 
-  asio::awaitable<std::int64_t> epoch_of(std::string address) {
-    auto answer = co_await cluster_->call(address, wire::make_request(wire::request_code::kGetBrokerEpochCache), 2s);
-    if (!answer || answer->code != wire::response_code::kSuccess) co_return -1;
-    boost::system::error_code error;
-    const json::value value = json::parse(answer->body, error);
-    const json::object* cache = error ? nullptr : value.if_object();
-    const json::value* list = cache ? cache->if_contains("epochList") : nullptr;
-    if (!list || !list->is_array()) co_return -1;
-    std::int64_t newest = -1;
-    for (const json::value& entry : list->get_array()) {
-      const json::object* object = entry.if_object();
-      const json::value* epoch = object ? object->if_contains("epoch") : nullptr;
-      if (epoch && epoch->is_int64()) newest = std::max(newest, epoch->get_int64());
-    }
-    co_return newest;
+  // -1 unless a broker of the set responds. Its address may belong to another set's broker by now.
+  asio::awaitable<std::int64_t> epoch_of(const ExportedSet& set, std::string address) {
+    const auto log = controller::log_end_of(
+        co_await cluster_->call(address, wire::make_request(wire::request_code::kGetBrokerEpochCache), 2s));
+    co_return log && log->is_of(set.cluster_name, set.broker_name) ? log->epoch : -1;
   }
 
   asio::awaitable<void> write_new() {

@@ -84,6 +84,8 @@ asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluste
   auto masters = co_await admin.masters();
   if (!masters) co_return report(masters.error());
   if (masters->empty()) co_return report(Error{Errc::unavailable, "no broker has a master"});
+  if (const auto confirmed = co_await confirm_masters(cluster, {}); !confirmed)
+    co_return report(in_context("creating group " + options.group, confirmed.error()));
   std::map<std::string, wire::SubscriptionGroupConfig> existing;
   for (const auto& [name, address] : *masters) {
     auto stored = co_await stored_group(admin, address, options.group);
@@ -255,9 +257,20 @@ asio::awaitable<bool> has_copied_reset(AdminQueries& admin, std::string group, c
   co_return true;
 }
 
+// The reset itself reports a topic without a route.
+asio::awaitable<Result<void>> confirm_masters_of_topic(ClusterPtr cluster, std::string topic) {
+  const auto route = co_await cluster->route(topic);
+  if (!route) co_return Result<void>{};
+  std::set<std::string> brokers;
+  for (const wire::QueueData& queues : route->queues) brokers.insert(queues.broker_name);
+  co_return co_await confirm_masters(cluster, std::move(brokers));
+}
+
 asio::awaitable<int> reset_group(const GroupOptions& options, ClusterPtr cluster) {
   auto time = parse_time(options.to, net::unix_now_ms());
   if (!time) co_return report(in_context("--to", time.error()));
+  if (const auto confirmed = co_await confirm_masters_of_topic(cluster, options.topic); !confirmed)
+    co_return report(in_context("resetting group " + options.group, confirmed.error()));
   AdminQueries admin(cluster);
   if (const bool is_lite = co_await is_lite_group(admin, options); is_lite) {
     co_return report(
@@ -309,6 +322,8 @@ asio::awaitable<Result<void>> check_idle_group(AdminQueries& admin, std::string 
 
 // Apache's slaves copy the deletion of the definition, but would keep the offsets.
 asio::awaitable<int> delete_group(const GroupOptions& options, ClusterPtr cluster) {
+  if (const auto confirmed = co_await confirm_masters(cluster, {}); !confirmed)
+    co_return report(in_context("deleting group " + options.group, confirmed.error()));
   AdminQueries admin(cluster);
   if (!options.is_forced) {
     const auto idle = co_await check_idle_group(admin, options.group);

@@ -3,6 +3,7 @@
 
 #include <boost/json/array.hpp>
 #include <cstdio>
+#include <ranges>
 
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
@@ -163,12 +164,12 @@ asio::awaitable<bool> has_copied_topic(ClusterPtr cluster, std::string topic, Sl
 
 asio::awaitable<Result<void>> write_configs(const TopicOptions& options, ConfigsByBroker configs, ClusterPtr cluster) {
   AdminQueries admin(cluster);
-  std::set<std::string> brokers;
+  auto brokers = configs | std::views::keys | std::ranges::to<std::set<std::string>>();
+  if (const auto confirmed = co_await confirm_masters(cluster, brokers); !confirmed) co_return confirmed;
   for (const auto& [broker, config] : configs) {
     std::set<std::string> only{broker};
     const auto written = co_await admin.create_topic(config, std::move(only));
     if (!written) co_return written;
-    brokers.insert(broker);
   }
   co_await warn_without_light_queues(options, cluster);
   const std::function has_change = [&](Slave slave) { return has_copied_topic(cluster, options.topic, slave); };
@@ -249,6 +250,7 @@ asio::awaitable<Result<void>> delete_on_all_replicas(const TopicOptions& options
   AdminQueries admin(cluster);
   const auto route = co_await cluster->route(options.topic);
   if (!route && !options.is_forced) co_return std::unexpected(route.error());
+  if (const auto confirmed = co_await confirm_masters(cluster, {}); !confirmed) co_return confirmed;
   std::set<std::string> brokers;
   if (route) {
     for (const wire::QueueData& data : route->queues) brokers.insert(data.broker_name);

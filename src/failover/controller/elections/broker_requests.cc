@@ -88,10 +88,10 @@ std::optional<LogEnd> log_end_of(const Result<wire::Command>& response) {
   const auto body = wire::parse_fastjson(response->body);
   const auto offset = body ? integer_in(*body, "maxOffset") : std::nullopt;
   if (!offset) return std::nullopt;
-  LogEnd end{.offset = *offset};
   const boost::json::object& cache = body->get_object();
-  if (const auto* name = cache.if_contains("brokerName"); name != nullptr && name->is_string())
-    end.broker_name = name->get_string();
+  LogEnd end{.cluster_name = std::string(text_in(cache, "clusterName")),
+             .broker_name = std::string(text_in(cache, "brokerName")),
+             .offset = *offset};
   if (const auto* epochs = cache.if_contains("epochList"); epochs != nullptr && epochs->is_array()) {
     for (const boost::json::value& entry : epochs->get_array()) {
       const std::int64_t epoch = integer_in(entry, "epoch").value_or(-1);

@@ -42,9 +42,14 @@ std::optional<BrokerSettings> settings_in(const Result<wire::Command>& response)
 
 // The response to GET_BROKER_EPOCH_CACHE.
 struct LogEnd {
+  std::string cluster_name;
   std::string broker_name;
   std::int32_t epoch = -1;  // Of its newest data.
   std::int64_t offset = 0;
+
+  bool is_of(std::string_view cluster, std::string_view set) const {
+    return cluster_name == cluster && broker_name == set;
+  }
 };
 // Empty unless the broker responded with its log's end.
 std::optional<LogEnd> log_end_of(const Result<wire::Command>& response);

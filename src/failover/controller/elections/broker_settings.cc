@@ -39,6 +39,7 @@ BrokerSettings settings_from(const std::function<std::string_view(std::string_vi
   settings.acts_as_master = value_of("brokerRole").ends_with("MASTER");
   settings.name_servers = split_non_empty(value_of("namesrvAddr"), ";");
   settings.broker_name = value_of("brokerName");
+  settings.cluster_name = value_of("brokerClusterName");
   settings.async_learner = parse_boolean(value_of("asyncLearner")).value_or(false);
   settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
   settings.blocked = value_of("brokerRole") == "SLAVE" && number("brokerId", -1) == 0;

@@ -30,6 +30,7 @@ struct BrokerSettings {
   // Apache's last check of transactions holds it there for 60 s if one is open.
   bool blocked = false;
   std::optional<bool> timer_retries{};  // timerEnableRetryUntilSuccess, which older versions lack.
+  std::string cluster_name{};           // brokerClusterName
 };
 BrokerSettings broker_settings_of(const Properties& properties);
 

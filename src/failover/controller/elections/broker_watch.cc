@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/elections/broker_identity.h"
 #include "controller/elections/broker_requests.h"
 #include "net/refusal.h"
 #include "wire/codes.h"
@@ -26,8 +27,9 @@ bool refuses_connections(const Result<wire::Command>& response) {
 void detach_withheld_candidate(const Replica& replica, const BrokerCall& call, const replication::ReplicaSet& set) {
   const auto candidate = replica.withheld_candidate(set.broker_name);
   if (!candidate || set.master_id || !set.previous_master_id) return;
-  call(std::string(set.address_of(*candidate)), follow_request({}, set.address_of(*set.previous_master_id), 0),
-       kWatchRequestMs, [](const Result<wire::Command>&) {});
+  const BrokerCall call_member = members_only(call, replica, set.broker_name);
+  call_member(std::string(set.address_of(*candidate)), follow_request({}, set.address_of(*set.previous_master_id), 0),
+              kWatchRequestMs, [](const Result<wire::Command>&) {});
 }
 
 }  // namespace

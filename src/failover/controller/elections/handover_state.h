@@ -21,6 +21,7 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   };
 
   std::string name;
+  BrokerCall call;  // Reaches only the members of the set.
   std::int32_t master_epoch = 0;
   MonotonicMs began = 0;
   bool urgent = false;  // This leader has replaced the set's master.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/invariant.h"
+#include "controller/elections/broker_identity.h"
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/broker_settings.h"
 #include "controller/elections/handover_state.h"
@@ -56,6 +57,7 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
   if (!set.master_id) return;
   auto handover = std::make_shared<Handover>();
   handover->name = set.broker_name;
+  handover->call = members_only(call_, replica_, set.broker_name);
   handover->master_epoch = set.master_epoch;
   handover->began = replica_.now();
   handover->holding = set.previous_master_id && set.sync_state_set.size() == 1;
@@ -96,11 +98,9 @@ void Handovers::admit() {
 // The setting stays, so a leader that dies leaves nothing to undo.
 void Handovers::tune(Handover& handover, const std::string& address) {
   ask(handover, address, wire::make_request(wire::request_code::kGetBrokerConfig), kNoticeTimeoutMs,
-      [this, address](Handover& same, const Result<wire::Command>& config) {
+      [address](Handover& same, const Result<wire::Command>& config) {
         const auto settings = settings_in(config);
-        if (!settings || settings->broker_name != same.name ||
-            settings->ha_heartbeat_ms <= recommended_settings().ha_heartbeat_ms)
-          return;
+        if (!settings || settings->ha_heartbeat_ms <= recommended_settings().ha_heartbeat_ms) return;
         wire::Command update = wire::make_request(wire::request_code::kUpdateBrokerConfig);
         update.body = fmt::format("haSendHeartbeatInterval={}\n", recommended_settings().ha_heartbeat_ms);
         ask(same, address, std::move(update), kNoticeTimeoutMs,
@@ -139,7 +139,7 @@ void Handovers::tick(bool enabled) {
 
 void Handovers::resume(const ReplicaSet& set) {
   const bool recent =
-      set.elections.size() > 1 && set.elections.back().proposed_at_ms > replica_.wall_ms() - kGiveUpAfterMs;
+      set.history().size() > 1 && set.elections.back().proposed_at_ms > replica_.wall_ms() - kGiveUpAfterMs;
   const bool reconnecting = recent && std::ranges::any_of(replica_.facts(set.broker_name), [&](const auto& broker) {
                               return set.in_sync(broker.broker_id) && broker.epoch < set.master_epoch;
                             });
@@ -192,12 +192,11 @@ void Handovers::demote(Handover& handover, const ReplicaSet& set) {
       if (same.progress.step == Step::demote) enter(same, Step::promote, succeeded(response) ? kAfterDemoteMs : 0);
     });
   }
-  // A master without heartbeats may still be taking sends. But a notice does not name its set, and by now the address
-  // may belong to a broker of another one.
-  ask(handover, std::string(set.address_of(*old)), wire::make_request(wire::request_code::kGetBrokerConfig),
+  // A master without heartbeats may still be taking sends. One that hangs must not delay its successor for as long as a
+  // notice may take.
+  ask(handover, std::string(set.address_of(*old)), wire::make_request(wire::request_code::kGetBrokerEpochCache),
       kIdentifyTimeoutMs, [this](Handover& same, const Result<wire::Command>& response) {
-        const auto settings = settings_in(response);
-        same.old_master_identified = settings && settings->broker_name == same.name;
+        same.old_master_identified = succeeded(response);
         enter(same, same.old_master_identified ? Step::demote : Step::promote, 0);
       });
 }
@@ -207,8 +206,9 @@ void Handovers::demote(Handover& handover, const ReplicaSet& set) {
 void Handovers::read_stopped_master(Handover& handover, const ReplicaSet& set) {
   if (replication::facts_of(replica_.facts(set.broker_name), *set.master_id).epoch >= set.master_epoch)
     return enter(handover, Step::demote, 0);
-  read_metadata(while_alive(call_, handover.weak_from_this()), std::string(set.address_of(*set.previous_master_id)),
-                kMetadataRequests, [this, &handover](const Result<MetadataPtr>& metadata) {
+  read_metadata(while_alive(handover.call, handover.weak_from_this()),
+                std::string(set.address_of(*set.previous_master_id)), kMetadataRequests,
+                [this, &handover](const Result<MetadataPtr>& metadata) {
                   if (metadata) handover.inheritance = *metadata;
                   enter(handover, Step::demote, 0);
                 });
@@ -242,7 +242,7 @@ void Handovers::lower_offsets(Handover& handover, const ReplicaSet& set) {
   if (handover.inheritance)
     handover.inheritance =
         std::make_shared<BrokerMetadata>(with_offsets_for(handover.unfit_master, *handover.inheritance));
-  const BrokerCall call = while_alive(call_, handover.lowering);
+  const BrokerCall call = while_alive(handover.call, handover.lowering);
   const std::string master(set.master_address());
   read_metadata(call, master, kOffsets, [call, master, &handover](const Result<MetadataPtr>& stored) {
     std::vector<wire::Command> requests;
@@ -304,7 +304,7 @@ void Handovers::restore(Handover& handover, const ReplicaSet& set) {
   handover.restoring = std::make_shared<bool>();
   if (handover.restores++ == 0)
     handover.progress.not_restored = "may lack topics or groups of the old master: it does not respond";
-  copy_metadata(while_alive(call_, handover.restoring),
+  copy_metadata(while_alive(handover.call, handover.restoring),
                 {handover.inheritance, std::string(set.master_address()), {set.cluster_name, set.broker_name}, true},
                 [this, &handover,
                  system = SystemTopics{set.cluster_name, set.broker_name}](const Result<MetadataCopied>& copied) {
@@ -333,14 +333,14 @@ void Handovers::await_route(Handover& handover, const ReplicaSet& set) {
   handover.due = replica_.now() + kRoutePollMs;
   handover.awaited = handover.name_servers.size();
   for (const std::string& name_server : handover.name_servers) {
-    ask(handover, name_server, member_group_request(set), kRouteTimeoutMs,
-        [name_server, master = std::string(set.master_address())](Handover& same,
-                                                                  const Result<wire::Command>& response) {
-          --same.awaited;
-          const bool named = succeeded(response) && names_master(response->body, master);
-          same.routed |= named;
-          if (named || !succeeded(response)) same.name_servers.erase(name_server);
-        });
+    ask_through(call_, handover, name_server, member_group_request(set), kRouteTimeoutMs,
+                [name_server, master = std::string(set.master_address())](Handover& same,
+                                                                          const Result<wire::Command>& response) {
+                  --same.awaited;
+                  const bool named = succeeded(response) && names_master(response->body, master);
+                  same.routed |= named;
+                  if (named || !succeeded(response)) same.name_servers.erase(name_server);
+                });
   }
 }
 
@@ -435,11 +435,16 @@ void Handovers::ask_broker(Handover& handover, const ReplicaSet& set, std::int64
 
 void Handovers::ask(Handover& handover, const std::string& address, wire::Command request, MonotonicMs timeout_ms,
                     Answered then) {
-  call_(address, std::move(request), timeout_ms,
-        [weak = handover.weak_from_this(), turn = handover.turn,
-         then = std::move(then)](const Result<wire::Command>& response) {
-          if (const auto same = weak.lock()) then(*same, response);
-        });
+  ask_through(handover.call, handover, address, std::move(request), timeout_ms, std::move(then));
+}
+
+void Handovers::ask_through(const BrokerCall& call, Handover& handover, const std::string& address,
+                            wire::Command request, MonotonicMs timeout_ms, Answered then) {
+  call(address, std::move(request), timeout_ms,
+       [weak = handover.weak_from_this(), turn = handover.turn,
+        then = std::move(then)](const Result<wire::Command>& response) {
+         if (const auto same = weak.lock()) then(*same, response);
+       });
 }
 
 bool Handovers::alive(const ReplicaSet& set, std::int64_t broker_id) const {

@@ -107,8 +107,10 @@ class Handovers {
   void ask_broker(Handover& handover, const replication::ReplicaSet& set, std::int64_t broker_id, wire::Command request,
                   MonotonicMs timeout_ms, Answered then);
   // `then` is called only while the handover is still the current one of its set.
-  void ask(Handover& handover, const std::string& address, wire::Command request, MonotonicMs timeout_ms,
-           Answered then);
+  static void ask(Handover& handover, const std::string& address, wire::Command request, MonotonicMs timeout_ms,
+                  Answered then);
+  static void ask_through(const BrokerCall& call, Handover& handover, const std::string& address, wire::Command request,
+                          MonotonicMs timeout_ms, Answered then);
   std::int64_t able_to_join(const replication::ReplicaSet& set) const;  // Live brokers other than learners.
   bool alive(const replication::ReplicaSet& set, std::int64_t broker_id) const;
   bool is_out_of_sync(const replication::ReplicaSet& set, std::int64_t broker_id) const;  // And not superseded.

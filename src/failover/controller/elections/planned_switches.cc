@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/shell_word.h"
+#include "controller/elections/broker_identity.h"
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/message_boundary.h"
 #include "controller/metadata/copy_time.h"
@@ -535,7 +536,7 @@ void PlannedSwitches::begin(Request request, Done done) {
   }
   const auto started = std::make_shared<Switch>(replica_, *set, std::move(request), std::move(done));
   switches_[set->broker_name] = started;
-  started->start(call_);
+  started->start(members_only(call_, replica_, set->broker_name));
 }
 
 void PlannedSwitches::await(std::string_view broker_name, Done done) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "controller/elections/broker_identity.h"
 #include "controller/metadata/log_comparison.h"
 #include "controller/metadata/metadata_transfer.h"
 
@@ -68,7 +69,7 @@ void QueueSurvey::visit_if_due(const replication::ReplicaSet& set) {
   const auto owner = std::make_shared<Visit>(Visit{set.broker_name, std::string(set.master_address())});
   visits_[set.broker_name] = owner;
   Visit& visit = *owner;
-  visit.call = while_alive(call_, owner);
+  visit.call = while_alive(members_only(call_, replica_, set.broker_name), owner);
   visit.has_all_topics = has_all_topics;
   for (const std::int64_t id : set.sync_state_set) {
     if (id != set.master_id) visit.slave_addresses.emplace_back(set.address_of(id));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/elections/broker_identity.h"
+
 namespace gantry::controller {
 
 struct ReplicaSurvey::Visit {
@@ -38,7 +40,7 @@ void ReplicaSurvey::tick() {
   const auto owner = visits_[last_set_] =
       std::make_shared<Visit>(Visit{.set = last_set_, .reading = {*set.master_id}, .has_read_all = has_slaves});
   Visit& visit = *owner;
-  visit.call = while_alive(call_, owner);
+  visit.call = while_alive(members_only(call_, replica_, set.broker_name), owner);
   for (const std::int64_t id : set.sync_state_set) {
     if (id != set.master_id) visit.slaves.emplace_back(id, set.address_of(id));
   }

@@ -14,9 +14,9 @@ constexpr std::size_t kGraceSetsPerTick = 100;
 constexpr MonotonicMs kGraceRequestMs = 3'000;
 
 // A denial by the broker's ACL counts. Another set's broker that now has the address does not.
-bool is_response_of(std::string_view set, const Result<wire::Command>& response) {
+bool is_response_of(const replication::ReplicaSet* set, const Result<wire::Command>& response) {
   const auto log = log_end_of(response);
-  return response && (!log || log->broker_name == set);
+  return response && (!log || (set != nullptr && log->is_of(set->cluster_name, set->broker_name)));
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ void StartupGrace::ask_in_turn(const std::string& set, std::int32_t master_epoch
   addresses.erase(addresses.begin());
   call_(address, wire::make_request(wire::request_code::kGetBrokerEpochCache), kGraceRequestMs,
         [this, set, master_epoch, addresses, reach](const Result<wire::Command>& response) {
-          const bool has_responded = is_response_of(set, response);
+          const bool has_responded = is_response_of(replica_.state().find(set), response);
           if (!has_responded && !addresses.empty())
             return ask_in_turn(set, master_epoch, addresses, Reach::only_slaves);
           --in_flight_;

@@ -3,7 +3,7 @@
 import contextlib
 
 import pytest
-from support import codes, gantry
+from support import codes, gantry, java, ports, replicas, wire
 from test_equal_successor import Pair
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
@@ -41,3 +41,35 @@ def test_changes_are_on_the_slave_when_a_command_returns(peer, tmp_path):
         assert b"t@g" not in on_slave(codes.GET_ALL_CONSUMER_OFFSET).body
         run("topic", "delete", "t")
         assert on_slave(codes.GET_MAX_OFFSET).fields["offset"] == "0"
+
+
+def test_a_deletion_spares_another_clusters_broker_at_a_replicas_address(peer, tmp_path):
+    """The other cluster has the same names, as when both keep Apache's examples."""
+    with contextlib.ExitStack() as stack:
+        pair = Pair(stack, tmp_path, "minInSyncReplicas=1")
+        gantry.command("topic", "create", "orders", "--namesrv", pair.namesrv)
+        gantry.command("group", "create", "billing", "--namesrv", pair.namesrv)
+        pair.slave.kill()
+
+        port = ports.free(1)
+        other_namesrv = f"127.0.0.1:{port}"
+        stack.callback(java.namesrv(tmp_path / "other-namesrv", port).kill)
+        controllers = stack.enter_context(contextlib.closing(replicas.Controllers(tmp_path / "other", "gantry", 1)))
+        other = replicas.Replica(
+            tmp_path / "other-broker", other_namesrv, controllers.addresses, "minInSyncReplicas=1", port=pair.slave.port
+        )
+        stack.callback(other.kill)
+        create = "topic", "create", "orders", "--queues", 1, "--namesrv", other_namesrv
+        wire.wait_until(lambda: gantry.command(*create, check=False).returncode == 0, 120, "the other cluster")
+        gantry.command("group", "create", "billing", "--namesrv", other_namesrv)
+        gantry.command("send", "--topic", "orders", "--count", 61, "--namesrv", other_namesrv)
+
+        for deletion in ("topic", "delete", "orders"), ("group", "delete", "billing"):
+            refused = gantry.command(*deletion, "--namesrv", pair.namesrv, check=False)
+            assert f"replica {other.address} of broker-a is down" in refused.stderr
+            assert refused.returncode == 1
+            gantry.command(*deletion, "--force", "--namesrv", pair.namesrv)
+        assert (
+            wire.call(other.address, codes.GET_MAX_OFFSET, {"topic": "orders", "queueId": 0}).fields["offset"] == "61"
+        )
+        assert b'"billing"' in wire.call(other.address, codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG).body

@@ -295,7 +295,8 @@ wire::Command ApacheSet::respond(ModelBroker& broker, const wire::Command& reque
     case request_code::kGetAllDelayOffset: body({{"offsetTable", json::object()}}); break;
     case request_code::kGetAllMessageRequestMode: body({{"messageRequestModeMap", json::object()}}); break;
     case request_code::kGetBrokerEpochCache:
-      body({{"brokerName", "set"},
+      body({{"clusterName", "c"},
+            {"brokerName", "set"},
             {"brokerId", role_id},
             {"maxOffset", broker.log.size()},
             {"epochList", json::array{json::object{{"epoch", broker.log_epoch}}}}});

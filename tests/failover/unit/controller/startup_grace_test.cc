@@ -55,7 +55,7 @@ class StartupGraceTest : public testing::Test {
     const Broker& broker = brokers.at(address == "a:1" ? 1 : 2);
     wire::Command response;
     response.code = wire::response_code::kSuccess;
-    response.body = fmt::format(R"({{"brokerName":"{}","maxOffset":5}})", broker.set);
+    response.body = fmt::format(R"({{"clusterName":"c","brokerName":"{}","maxOffset":5}})", broker.set);
     if (broker.is_reachable && now < broker.dies_at) {
       responses.emplace(now + 20, [done, response] { done(response); });
     } else {

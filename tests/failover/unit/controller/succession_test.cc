@@ -84,7 +84,8 @@ class SuccessionTest : public testing::Test {
 
   void call(const std::string& address, const wire::Command& request, MonotonicMs timeout_ms,
             const BrokerResponse& done) {
-    if (request.code != wire::request_code::kGetBrokerConfig)
+    if (request.code != wire::request_code::kGetBrokerConfig &&
+        request.code != wire::request_code::kGetBrokerEpochCache)
       requests.push_back(fmt::format("{} {}", address, request.code));
     if (!brokers[std::stoi(address.substr(2))].running) return time_out(now + timeout_ms, done);
     wire::Command response;
