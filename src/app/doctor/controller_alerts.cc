@@ -29,17 +29,15 @@ void advise_on_heartbeats(const std::vector<NodeAnswer>& answers, Findings& find
   for (const NodeAnswer& node : answers) brokers = std::max(brokers, status_count(node, "brokers_alive").value_or(0));
   for (const NodeAnswer& node : answers) {
     const auto alive = status_count(node, "brokers_alive");
-    if (!alive) continue;
-    const std::int64_t direct = status_count(node, "brokers_direct").value_or(*alive);
-    if (direct >= brokers) continue;
+    const auto direct = status_count(node, "brokers_direct");
+    if (!alive || !direct || *direct >= brokers) continue;
     const bool leader_sees_none = *alive == 0 && text_in(*node.status, "role") == "leader";
-    findings.add(
-        leader_sees_none ? Findings::State::failed : Findings::State::warning, "controller " + node.address,
-        fmt::format("{} receives heartbeats from {} of {} brokers directly, and {} through other controllers",
-                    text_in(*node.status, "name"), direct, brokers, *alive - direct),
-        *alive == brokers
-            ? "failover works; this is normal behind a load balancer, otherwise add it to controllerAddr"
-            : "as leader it cannot fail over the others: add it to controllerAddr, or upgrade all controllers");
+    findings.add(leader_sees_none ? Findings::State::failed : Findings::State::warning, "controller " + node.address,
+                 fmt::format("{} receives heartbeats from {} of {} brokers directly, and {} through other controllers",
+                             text_in(*node.status, "name"), *direct, brokers, *alive - *direct),
+                 *alive == brokers
+                     ? "failover works; this is normal behind a load balancer, otherwise add it to controllerAddr"
+                     : "as leader it cannot fail over the others: add it to controllerAddr");
   }
 }
 

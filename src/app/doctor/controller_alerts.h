@@ -1,5 +1,5 @@
 // Turns the controllers' status responses into findings about failover, for `gantry controller status` and
-// `gantry doctor`. Controllers of earlier releases report no alerts.
+// `gantry doctor`.
 #pragma once
 
 #include <boost/json/array.hpp>

@@ -124,7 +124,7 @@ void add_peer_rows(const json::object& response, std::int64_t now_ms, std::vecto
   if (triggers == nullptr || !triggers->is_array()) return;
   for (const json::value& item : triggers->get_array()) {
     const json::object* trigger = item.if_object();
-    if (trigger == nullptr || !trigger->contains("lag")) continue;
+    if (trigger == nullptr) continue;
     const auto text = [&](std::string_view key) { return text_in(*trigger, key); };
     const auto holds = [&](std::string_view key) { return trigger->contains(key) && trigger->at(key) == true; };
     ListRow row{text("namespace"), text("name"), text("id"), text("error")};

@@ -230,15 +230,6 @@ ControllerClient::Awaitable<std::map<std::string, std::string>> ControllerClient
   co_return properties_of(response->body);
 }
 
-ControllerClient::Awaitable<void> ControllerClient::update_config(std::string address,
-                                                                  std::map<std::string, std::string> properties) {
-  wire::Command request = wire::make_request(code::kUpdateControllerConfig);
-  for (const auto& [key, value] : properties) request.body += fmt::format("{}={}\n", key, value);
-  auto response = co_await call(std::move(address), std::move(request));
-  if (!response) co_return std::unexpected(response.error());
-  co_return ControllerResult<void>{};
-}
-
 void ControllerClient::heartbeat(std::string address, const wire::BrokerHeartbeatRequestHeader& header) {
   client_->oneway(std::move(address), wire::make_request(code::kBrokerHeartbeat, header));
 }

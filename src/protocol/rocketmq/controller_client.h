@@ -95,7 +95,6 @@ class ControllerClient {
   // Asks the endpoints in turn, the one that answered last first, and remembers the leader that one names. unavailable:
   // none answered, or all said that there is no leader; the message says of each which.
   Awaitable<std::string> find_leader();
-  void forget_leader() { leader_.clear(); }
 
   Awaitable<ReplicaInfo> replica_info(std::string broker_name, std::string address = {});  // 1004
   Awaitable<wire::BrokerReplicasInfo> sync_state_data(wire::BrokerNames broker_names,
@@ -111,9 +110,8 @@ class ControllerClient {
   Awaitable<JoinedBroker> join(NewBroker broker, std::string address = {});
   Awaitable<void> clean_broker_data(wire::CleanControllerBrokerDataRequestHeader header,
                                     std::string address = {});  // 1011
-  // 1010 and 1009: settings of one controller, Java properties. Values are the text after the first '='.
+  // 1010: settings of one controller, Java properties. Values are the text after the first '='.
   Awaitable<std::map<std::string, std::string>> config(std::string address);
-  Awaitable<void> update_config(std::string address, std::map<std::string, std::string> properties);
 
   // 904 of one controller, one-way: whether it arrived is not said. Brokers send it to every controller.
   void heartbeat(std::string address, const wire::BrokerHeartbeatRequestHeader& header);

@@ -100,8 +100,11 @@ class Controllers : public testing::Test {
       if (std::chrono::steady_clock::now() > deadline) return false;
       test::run_until(io, [] { return false; }, 10ms);
     }
-    client->forget_leader();
-    return true;
+    return eventually_asked([&] {
+      const auto named = ask(client->find_leader());
+      const auto leads = leader();
+      return named && leads && *named == addresses[*leads];
+    });
   }
 
   Broker& join(const std::string& name, const std::string& address, const std::string& to) {

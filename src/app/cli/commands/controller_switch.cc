@@ -76,10 +76,8 @@ asio::awaitable<Result<controller::SetStatus>> LeaderRequests::read_set(std::str
   status.step = handover->at("step").as_string();
   for (const json::value& one : handover->at("problems").as_array())
     status.problems[one.at("broker_id").to_number<std::int64_t>()] = one.at("problem").as_string();
-  if (const json::value* blocked = handover->as_object().if_contains("blocked")) {
-    for (controller::ReplicaStatus& replica : status.replicas)
-      replica.blocked = std::ranges::count(blocked->as_array(), json::value(replica.id)) > 0;
-  }
+  for (controller::ReplicaStatus& replica : status.replicas)
+    replica.blocked = std::ranges::contains(handover->at("blocked").as_array(), json::value(replica.id));
   if (const json::value* minimum = handover->as_object().if_contains("min_in_sync"))
     status.min_in_sync = minimum->to_number<std::int64_t>();
   if (const json::value* lack = handover->as_object().if_contains("not_restored"))

@@ -28,17 +28,14 @@ SetStatus set_status_of(const json::value& set) {
   SetStatus status{std::string(set.at("set").as_string()), std::string(set.at("cluster").as_string())};
   const json::array& in_sync = set.at("in_sync").as_array();
   for (const json::value& replica : set.at("replicas").as_array()) {
-    const json::value* priority = replica.as_object().if_contains("priority");
-    const json::value* learner = replica.as_object().if_contains("learner");
     status.replicas.push_back({.id = replica.at("id").to_number<std::int64_t>(),
                                .address = std::string(replica.at("address").as_string()),
                                .alive = replica.at("alive").as_bool(),
                                .in_sync = std::find(in_sync.begin(), in_sync.end(), replica.at("id")) != in_sync.end(),
                                .master = set.at("master_id") == replica.at("id"),
-                               .learner = learner != nullptr && *learner == true,
-                               .priority = priority ? priority->to_number<std::int64_t>() : 0});
-    if (const json::value* fitness = replica.as_object().if_contains("fitness"))
-      status.replicas.back().fitness = fitness->as_string();
+                               .learner = replica.at("learner").as_bool(),
+                               .priority = replica.at("priority").to_number<std::int64_t>()});
+    status.replicas.back().fitness = replica.at("fitness").as_string();
   }
   return status;
 }

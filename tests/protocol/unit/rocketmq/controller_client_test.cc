@@ -146,7 +146,7 @@ TEST_F(ControllerClientTest, GivenANewBrokerWhenItJoinsThenItAsksAppliesAndRegis
   EXPECT_EQ(one.requests[2].fields.get("brokerAddress"), "127.0.0.1:10911");
 }
 
-TEST_F(ControllerClientTest, GivenPropertiesWhenReadAndWrittenThenTheyAreLinesOfText) {
+TEST_F(ControllerClientTest, GivenPropertiesWhenReadThenTheyAreLinesOfText) {
   one.body = "# comment\ncontrollerType=DLedger\ncontrollerDLegerPeers=n0-127.0.0.1:9877\nempty=\nlast=a=b";
   auto config = await(io, client->config(one.address()));
   ASSERT_TRUE(config) << config.error().error.message;
@@ -154,9 +154,6 @@ TEST_F(ControllerClientTest, GivenPropertiesWhenReadAndWrittenThenTheyAreLinesOf
                                                          {"controllerDLegerPeers", "n0-127.0.0.1:9877"},
                                                          {"empty", ""},
                                                          {"last", "a=b"}}));
-  ASSERT_TRUE(await(io, client->update_config(one.address(), {{"a", "1"}, {"b", "2"}})));
-  EXPECT_EQ(one.requests.back().code, code::kUpdateControllerConfig);
-  EXPECT_EQ(one.requests.back().body, "a=1\nb=2\n");
 }
 
 TEST_F(ControllerClientTest, GivenAnAnswerThatCannotBeReadThenTheErrorHasNoResponseCode) {
