@@ -49,29 +49,6 @@ def controller_arguments(directory, port, host):
     return ["controller", *peers, "--data", directory / "data", "--http", "127.0.0.1:0"]
 
 
-@pytest.mark.parametrize(
-    ("host", "protection", "expected"),
-    [
-        ("0.0.0.0", None, "do not authenticate each other"),
-        ("0.0.0.0", "keys", "do not authenticate each other"),
-        ("0.0.0.0", "tls", None),
-        ("127.0.0.1", None, None),
-    ],
-)
-def test_an_open_controller_is_named(binary, authority, tmp_path, host, protection, expected):
-    port, files = ports.free(1), secret(tmp_path, authority | {"keys": "ops:secret\n"})
-    options = {
-        "keys": ["--user-file", files / "keys"],
-        "tls": ["--tls-cert", files / "tls.crt", "--tls-key", files / "tls.key", "--tls-ca", files / "ca.crt"],
-    }.get(protection, [])
-    with running(binary, *controller_arguments(tmp_path, port, host), *options, until="controller: page") as process:
-        found = access_findings("--controllers", f"127.0.0.1:{port}")
-        logged = warnings(process, "anyone who reaches")
-
-    assert [(state, expected in text) for state, text in found] == ([("warning", True)] if expected else [])
-    assert [expected in line for line in logged] == ([True] if expected else [])
-
-
 def hardened_sources():
     return yaml.safe_load((ROOT / "deploy/helm/gantry-scaler/profiles/hardened.yaml").read_text())["config"]["sources"]
 

@@ -63,16 +63,4 @@ boost::asio::awaitable<Findings> diagnose_access(std::vector<std::string> addres
   co_return findings;
 }
 
-void advise_on_controller_access(const std::vector<NodeAnswer>& answers, Findings& findings) {
-  for (const NodeAnswer& node : answers) {
-    const boost::json::value* exposure = node.status ? node.status->if_contains("exposure") : nullptr;
-    if (exposure == nullptr || !exposure->is_object()) continue;
-    const auto text = [&](std::string_view name) {
-      const boost::json::value* value = exposure->get_object().if_contains(name);
-      return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
-    };
-    findings.add(Findings::State::warning, "controller " + node.address + " access", text("problem"), text("advice"));
-  }
-}
-
 }  // namespace gantry::doctor

@@ -1,16 +1,13 @@
 // The checks of `gantry doctor` for ports that callers without credentials can misuse. All of them only read.
 #pragma once
 
+#include <boost/asio/awaitable.hpp>
 #include <string>
 #include <vector>
 
-#include "doctor/controller_group.h"
 #include "doctor/findings.h"
 
 namespace gantry::doctor {
-
-// Warns of each controller that reports an open port.
-void advise_on_controller_access(const std::vector<NodeAnswer>& answers, Findings& findings);
 
 // Checks the proxy or scaler that serves these metrics.
 void advise_on_open_gauges(const std::string& address, std::string_view metrics, Findings& findings);

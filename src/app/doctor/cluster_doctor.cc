@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "base/parse_number.h"
-#include "doctor/access_doctor.h"
 #include "doctor/acl_doctor.h"
 #include "doctor/controller_alerts.h"
 #include "doctor/controller_group.h"
@@ -204,7 +203,6 @@ asio::awaitable<Result<std::string>> check_controllers(ClusterPtr cluster, std::
   const auto answers = co_await ask_group(cluster->remoting(), std::move(addresses), kStatusWithin);
   advise_on_group(answers, findings);
   advise_on_failover(answers, findings);
-  advise_on_controller_access(answers, findings);
   std::vector<std::string> ours;
   bool has_apache = false;
   for (const NodeAnswer& one : answers) {

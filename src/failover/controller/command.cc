@@ -8,7 +8,6 @@
 
 #include "base/exit_code.h"
 #include "controller/controller.h"
-#include "controller/config/exposure.h"
 #include "net/early_signals.h"
 #include "net/fatal_error.h"
 #include "net/run_loop.h"
@@ -28,8 +27,6 @@ int run_controller(const Config& config) {
                config.data_directory);
   if (const std::string url = (*controller)->http_url(); !url.empty())
     spdlog::info("controller: page {}, Prometheus {}metrics", url, url);
-  if (const auto exposure = exposure_of(config))
-    spdlog::warn("controller: {}; {}", exposure->problem, exposure->advice);
   std::optional<Error> stopped;
   std::optional<net::Shutdown> shutdown;
   (*controller)->on_stopped = [&](const Error& error) {

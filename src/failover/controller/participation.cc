@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "controller/membership/formation.h"
+#include "controller/membership/peer_lookup.h"
 #include "net/endpoint.h"
 #include "replication/entry_codec.h"
 #include "replication/snapshot.h"
@@ -103,6 +104,7 @@ RaftThreadConfig Participation::raft_config() const {
   config.transport.reads = replication::kEntryVersion;
   config.transport.client_tls = certificates_.current().peers_out;
   config.transport.server_tls = certificates_.current().peers_in;
+  config.find_peer = std::bind_front(look_up_peer, std::ref(client_), std::cref(config_));
   config.gauges = gauges_;
   return config;
 }

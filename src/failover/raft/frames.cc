@@ -5,10 +5,10 @@
 
 namespace gantry::raft {
 
-std::string encode_preamble(bool tls, std::uint32_t version) {
+std::string encode_preamble(bool tls, std::uint32_t version, std::uint8_t other_flags) {
   std::string out(kMagic);
   put_fixed(out, static_cast<std::uint8_t>(version));
-  put_fixed(out, tls ? kTlsFollows : std::uint8_t{0});
+  put_fixed(out, static_cast<std::uint8_t>(other_flags | (tls ? kTlsFollows : 0)));
   return out;
 }
 

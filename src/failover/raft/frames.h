@@ -10,6 +10,10 @@
 //   hello     from u64, to u64, the highest version that `from` reads u32, length of the group's name u16, the name
 //   frame     length u32, CRC-32C of what follows u32, the message
 //
+// Without TLS, the first frame is a random ticket, which flag bit 1 announces. The receiver reads no message until the
+// member has confirmed it: it connects to the member's address with flag bits 1 and 2, a hello and that ticket, and gets
+// the byte kConfirmed. Release 0.10.0 ignores both bits, and drops the ticket as a message of an unknown format.
+//
 // A message that is too large for a frame, a snapshot, goes in pieces: frames whose length has bit 31 set, and bit 30 in the
 // last one. Other messages go between them, so that heartbeats do not wait for a snapshot.
 #pragma once
@@ -26,6 +30,10 @@ namespace gantry::raft {
 inline constexpr std::string_view kMagic = "GRFT";
 inline constexpr std::uint32_t kFirstVersion = 1;  // every node speaks it
 inline constexpr std::uint8_t kTlsFollows = 1;
+inline constexpr std::uint8_t kHasTicket = 2;
+inline constexpr std::uint8_t kAsksToConfirm = 4;
+inline constexpr char kConfirmed = 'Y';
+inline constexpr std::size_t kTicketBytes = 32;  // Hexadecimal digits, so that no ticket begins like a message.
 inline constexpr std::size_t kPreambleBytes = 6;
 inline constexpr std::size_t kHelloHeadBytes = 22;
 inline constexpr std::size_t kMessageHeadBytes = 8;
@@ -40,7 +48,7 @@ struct Hello {
   bool operator==(const Hello&) const = default;
 };
 
-std::string encode_preamble(bool tls, std::uint32_t version = kFirstVersion);
+std::string encode_preamble(bool tls, std::uint32_t version = kFirstVersion, std::uint8_t other_flags = 0);
 // The flags. Errors: corrupt (not this protocol), unimplemented (a version above `reads`, named).
 Result<std::uint8_t> decode_preamble(std::string_view bytes, std::uint32_t reads = kFirstVersion);
 

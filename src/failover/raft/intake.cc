@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
 #include <cstring>
 
 #include "net/certificate_check.h"
@@ -29,7 +30,9 @@ void Intake::start() {
   hello_by_.expires_after(owner_->config_.hello_timeout);
   hello_by_.async_wait([weak = weak_from_this()](error_code error) {
     auto self = weak.lock();
-    if (!error && self && !self->from_) self->refuse({Errc::timeout, "it does not say who it is"});
+    if (error || !self || !self->owner_ || self->from_) return;
+    if (self->hello_.from != 0) return self->refuse_unconfirmed({Errc::timeout, "the time is up"});
+    self->refuse({Errc::timeout, "it does not say who it is"});
   });
   read_exactly(kPreambleBytes, &Intake::on_preamble);
 }
@@ -38,6 +41,7 @@ void Intake::close() {
   if (!owner_) return;
   auto* owner = std::exchange(owner_, nullptr);
   hello_by_.cancel();
+  if (confirmation_) confirmation_->cancel();
   error_code ignored;
   socket_.close(ignored);
   owner->held_bytes_ -= charged_;
@@ -83,6 +87,7 @@ void Intake::read_exactly(std::size_t bytes, void (Intake::*next)()) {
 void Intake::on_preamble() {
   const auto flags = decode_preamble(received_, owner_->config_.reads);
   if (!flags) return refuse(flags.error());
+  flags_ = *flags;
   const bool tls = (*flags & kTlsFollows) != 0;
   const auto& context = owner_->config_.server_tls;
   if (tls != (context != nullptr)) {
@@ -120,7 +125,7 @@ void Intake::on_hello_head() {
 }
 
 void Intake::on_hello() {
-  const Hello hello = decode_hello(received_);
+  const Hello& hello = hello_ = decode_hello(received_);
   const auto& config = owner_->config_;
   if (hello.group != config.group) {
     return refuse(
@@ -133,11 +138,63 @@ void Intake::on_hello() {
                      "data was removed",
                      owner_->name_of(hello.from), owner_->name_of(hello.to), owner_->name_of(config.self))});
   }
-  if (hello.from == config.self || (owner_->admits && !owner_->admits(hello.from))) {
+  if ((flags_ & kHasTicket) != 0) return read_exactly(kMessageHeadBytes + kTicketBytes, &Intake::on_ticket);
+  check_peer();
+}
+
+void Intake::on_ticket() {
+  ticket_ = received_.substr(kMessageHeadBytes);
+  if ((flags_ & kAsksToConfirm) != 0) return answer_confirmation();
+  check_peer();
+}
+
+void Intake::answer_confirmation() {
+  const auto link = owner_->links_.find(hello_.from);
+  if (link == owner_->links_.end() || !link->second->has_sent(ticket_)) return close();
+  asio::async_write(socket_, asio::buffer(&kConfirmed, 1),
+                    [self = shared_from_this()](error_code, std::size_t) { self->close(); });
+}
+
+void Intake::check_peer() {
+  const Hello& hello = hello_;
+  if (hello.from == owner_->config_.self || (owner_->admits && !owner_->admits(hello.from))) {
     return refuse(
         {Errc::permission_denied,
          fmt::format("{} is not a peer in this cluster: stop it if it was removed", owner_->name_of(hello.from))});
   }
+  const auto link = owner_->links_.find(hello.from);
+  const bool is_known = link != owner_->links_.end();
+  if (!owner_->uses_tickets()) {
+    if (!is_known && owner_->find_peer) owner_->find_peer(hello.from, [](const auto&) {});  // So that it gets responses.
+    return admit();
+  }
+  if (is_known && !ticket_.empty()) return confirm_at(link->second->endpoint());
+  owner_->find_peer(hello.from, [weak = weak_from_this()](const Result<FoundPeer>& peer) {
+    const auto self = weak.lock();
+    if (!self || !self->owner_) return;
+    if (!peer) return self->refuse_unconfirmed(peer.error());
+    if (!peer->sends_tickets) return self->admit();
+    if (!self->ticket_.empty()) return self->confirm_at(peer->endpoint);
+    self->refuse_unconfirmed({Errc::unauthenticated, net::to_string(peer->endpoint) + " has not opened this connection"});
+  });
+}
+
+void Intake::confirm_at(const net::Endpoint& member) {
+  confirmation_ = Confirmation::start(owner_->io_, member, owner_->config_.connect_timeout,
+                                      owner_->hello_to(hello_.from), ticket_,
+                                      [self = shared_from_this()](const Result<void>& confirmed) {
+                                        if (!confirmed) return self->refuse_unconfirmed(confirmed.error());
+                                        self->admit();
+                                      });
+}
+
+void Intake::refuse_unconfirmed(const Error& why) {
+  refuse({why.code,
+          fmt::format("it claims to be {}, which is not confirmed: {}", owner_->name_of(hello_.from), why.message)});
+}
+
+void Intake::admit() {
+  const Hello& hello = hello_;
   from_ = hello.from;
   hello_by_.cancel();
   owner_->announced(hello.from, hello.reads);

@@ -1,4 +1,5 @@
-// A peer's connection to us: preamble, TLS when asked for, hello, then messages. What is not as it should be closes it.
+// A peer's connection to us: preamble, TLS when asked for, hello, its confirmation, then messages.
+// What is not as it should be closes it.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -8,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "raft/confirmation.h"
 #include "raft/frames.h"
 #include "raft/transport.h"
 
@@ -22,7 +24,7 @@ class Intake : public std::enable_shared_from_this<Intake> {
   void start();
   void close();
   void refuse(const Error& why);                                      // close() with a line in the log
-  const std::optional<std::uint64_t>& from() const { return from_; }  // empty: it has not said it yet
+  const std::optional<std::uint64_t>& from() const { return from_; }  // empty: not said or not confirmed yet
 
  private:
   using Tls = boost::asio::ssl::stream<Tcp::socket&>;
@@ -31,6 +33,12 @@ class Intake : public std::enable_shared_from_this<Intake> {
   void read_hello();
   void on_hello_head();
   void on_hello();
+  void on_ticket();
+  void answer_confirmation();
+  void check_peer();
+  void confirm_at(const net::Endpoint& member);
+  void refuse_unconfirmed(const Error& why);
+  void admit();
   void read();
   void on_read(std::size_t bytes);
   Result<void> take_piece(Piece piece, std::string_view bytes);
@@ -44,6 +52,10 @@ class Intake : public std::enable_shared_from_this<Intake> {
   std::string remote_;
   std::unique_ptr<Tls> tls_;
   boost::asio::steady_timer hello_by_;
+  std::uint8_t flags_ = 0;  // Of the preamble.
+  Hello hello_;
+  std::string ticket_;  // Empty if it has sent none.
+  std::shared_ptr<Confirmation> confirmation_;
   std::optional<std::uint64_t> from_;
   std::string received_;  // as large as the longest message so far; its first filled_ bytes are read
   std::size_t filled_ = 0;

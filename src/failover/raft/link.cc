@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
+#include <random>
 
 #include "net/certificate_check.h"
 #include "raft/frames.h"
@@ -28,6 +29,13 @@ void prepare(Link::Tcp::socket& socket, std::chrono::milliseconds unacknowledged
   const auto ms = static_cast<unsigned>(unacknowledged_max.count());
   ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof(ms));
   ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentMax, sizeof(kUnsentMax));
+}
+
+std::string draw_ticket() {
+  std::random_device random;
+  std::string ticket;
+  while (ticket.size() < kTicketBytes) ticket += fmt::format("{:08x}", random());
+  return ticket;
 }
 
 }  // namespace
@@ -107,7 +115,8 @@ void Link::connected(Tcp::socket socket) {
   socket_ = std::move(socket);
   prepare(socket_, owner_->config_.unacknowledged_max);
   const bool tls = owner_->config_.client_tls != nullptr;
-  writing_ = encode_preamble(tls, version());
+  ticket_ = owner_->uses_tickets() ? draw_ticket() : std::string();
+  writing_ = encode_preamble(tls, version(), ticket_.empty() ? 0 : kHasTicket);
   asio::async_write(socket_, asio::buffer(writing_),
                     of_this_connection(State::connecting, [tls](Link& link, error_code error) {
                       if (error) return link.lost(error.message());
@@ -131,7 +140,9 @@ void Link::handshake() {
 void Link::greet() {
   state_ = State::open;
   greeted_at_ = std::chrono::steady_clock::now();
-  unsent_.insert(0, encode_hello({owner_->config_.self, peer_, owner_->config_.reads, owner_->config_.group}));
+  std::string greeting = encode_hello(owner_->hello_to(peer_));
+  if (!ticket_.empty()) append_frame(greeting, ticket_);
+  unsent_.insert(0, greeting);
   watch();
   watch_name();
   write_soon();

@@ -26,6 +26,8 @@ class Link : public std::enable_shared_from_this<Link> {
   void send(std::string_view message);
   void send_large(std::string message);  // in pieces; its fate is told to the owner
   bool has_large() const { return large_.has_value(); }
+  // Whether the present connection began with this ticket.
+  bool has_sent(std::string_view ticket) const { return is_open() && ticket == ticket_; }
   void flush();                       // what was gathered, now
   void heard() { refused_ = false; }  // the peer has said anew which version it reads
   void close();                       // for good
@@ -67,6 +69,7 @@ class Link : public std::enable_shared_from_this<Link> {
   Tcp::socket socket_;
   std::shared_ptr<Tls> tls_;  // shared with the operations on it, which end later than it is dropped
   boost::asio::steady_timer retry_;  // while the connection is open: until the next check_name()
+  std::string ticket_;               // Empty if the connection has none.
   std::string unsent_;
   std::string writing_;
   struct Large {

@@ -19,6 +19,7 @@
 #include "net/endpoint.h"
 #include "net/log_limit.h"
 #include "net/tls.h"
+#include "raft/frames.h"
 
 namespace gantry::raft {
 
@@ -51,6 +52,11 @@ struct TransportConfig {
   std::shared_ptr<net::TlsContext> server_tls;
 };
 
+struct FoundPeer {
+  net::Endpoint endpoint;
+  bool sends_tickets = true;  // As the node at that endpoint says of itself.
+};
+
 class Transport {
  public:
   using Received = std::function<void(std::uint64_t from, std::string_view message)>;
@@ -78,6 +84,10 @@ class Transport {
   std::optional<std::uint32_t> reads(std::uint64_t peer) const;
   // Whether the node with this id may speak to us; everyone may when it is not set. Ids prove nothing, certificates do.
   std::function<bool(std::uint64_t from)> admits;
+  // If this is set, a connection without TLS counts only once its member has confirmed it (frames.h). It is called for a
+  // node that is not among the peers, or that sends no ticket, and must call `done` later, on this thread.
+  using PeerFound = std::function<void(const Result<FoundPeer>&)>;
+  std::function<void(std::uint64_t node, PeerFound done)> find_peer;
   // What was gathered is given to the kernel now, as far as it takes it: for a caller that will be busy, as with a disk.
   void flush();
   // In place of those of the configuration, for connections that begin from now on. All are set, or none.
@@ -109,6 +119,8 @@ class Transport {
   std::map<std::uint64_t, std::shared_ptr<Intake>> intakes_;  // by a number of our own
   void tell_large(std::uint64_t peer, bool delivered);        // later
 
+  bool uses_tickets() const { return find_peer && !config_.server_tls; }
+  Hello hello_to(std::uint64_t peer) const { return {config_.self, peer, config_.reads, config_.group}; }
   bool make_room();
   // A peer has come again while its former connection was open. One process does so now and then, when the network lost the
   // former; two with the same id do it without end, and each drives the other out.

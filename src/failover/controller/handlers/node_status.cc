@@ -4,7 +4,6 @@
 
 #include "base/json_members.h"
 #include "controller/config/config.h"
-#include "controller/config/exposure.h"
 #include "controller/elections/failover_monitor.h"
 #include "controller/forwarding/directory.h"
 #include "controller/handlers/handlers.h"
@@ -54,10 +53,7 @@ json::object to_json(const raft::GroupStatus& status, const ControllerContext& c
 void handle_node_status(ControllerContext& controller, remoting::Request&& request) {
   auto reply = std::make_shared<remoting::Reply>(std::move(request.reply));
   controller.group_status([reply, &controller](const raft::GroupStatus& status) {
-    json::object body = to_json(status, controller);
-    if (const auto exposure = exposure_of(controller.config))
-      body["exposure"] = json::object{{"problem", exposure->problem}, {"advice", exposure->advice}};
-    send_body(*reply, json::serialize(body));
+    send_body(*reply, json::serialize(to_json(status, controller)));
   });
 }
 

@@ -37,6 +37,7 @@ struct PeerIdentity {
   std::string name{};       // its own; empty: it did not say
   raft::Members members{};  // as it has applied them; none when it is of no group
   Instance instance{};      // empty: it did not say
+  bool sends_tickets = false;  // With its Raft connections (raft/frames.h). Release 0.10.0 does not.
 };
 
 // answers: by the name of a peer; those that did not answer are absent. silent_are_gone: an operator has said that those

@@ -121,6 +121,7 @@ std::string peer_identity_body(const Config& config, const Identity& identity, c
                                       {"name", config.self},
                                       {"instance", instance.id},
                                       {"where", instance.where},
+                                      {"sends_tickets", true},
                                       {"members", std::move(list)}});
 }
 
@@ -163,7 +164,8 @@ Result<PeerIdentity> parse_peer_identity(std::string_view body) {
                       std::move(*parsed),
                       std::string(text_in(*object, "name")),
                       members ? members_of(*members) : raft::Members{},
-                      {std::string(text_in(*object, "instance")), std::string(text_in(*object, "where"))}};
+                      {std::string(text_in(*object, "instance")), std::string(text_in(*object, "where"))},
+                      member_in(*object, "sends_tickets") == true};
 }
 
 }  // namespace gantry::controller

@@ -98,6 +98,7 @@ class RaftThread::Impl final : public LogDriverHost {
         driver_->report_snapshot(peer, delivered);
       };
       transport_->admits = [this](raft::NodeId from) { return admits(from); };
+      if (config_.find_peer) transport_->find_peer = std::bind_front(&Impl::find_peer, this);
       transport_->on_announced = [this] { agree_on_entry_version(); };
       connect_to(config_.seeds);
       tick();
@@ -142,7 +143,11 @@ class RaftThread::Impl final : public LogDriverHost {
     std::map<std::uint64_t, std::string> names;
     for (const raft::Member& member : members.list) names[member.id] = member.name;
     transport_->set_names(std::move(names));
-    transport_->set_peers(endpoints_of(members));
+    connected_ = members;
+    std::erase_if(newer_members_, [&](const auto& entry) { return entry.first <= members.highest_id; });
+    auto peers = endpoints_of(members);
+    peers.insert(newer_members_.begin(), newer_members_.end());
+    transport_->set_peers(peers);
   }
   void set_peers(const raft::Members& members) override {
     connect_to(members);
@@ -206,6 +211,20 @@ class RaftThread::Impl final : public LogDriverHost {
     return leader == 0 || leader == from;
   }
 
+  // A member that has come since may be the leader, which sends its log only to a node that responds.
+  void find_peer(raft::NodeId node, raft::Transport::PeerFound done) {
+    const auto on_found = [this, node, done = std::move(done)](const Result<raft::FoundPeer>& peer) {
+      if (peer && newer_members_.try_emplace(node, peer->endpoint).second) connect_to(connected_);
+      done(peer);
+    };
+    asio::post(service_, [this, alive = alive_, members = connected_, node, on_found] {
+      if (!*alive) return;
+      config_.find_peer(members, node, [this, alive, on_found](const Result<raft::FoundPeer>& peer) {
+        if (*alive) on_raft([on_found, peer] { on_found(peer); });
+      });
+    });
+  }
+
   void agree_on_entry_version() {
     const std::uint32_t version = agreed_entry_version(members_, config_.id, config_.transport.reads,
                                                        [this](raft::NodeId peer) { return transport_->reads(peer); });
@@ -219,6 +238,8 @@ class RaftThread::Impl final : public LogDriverHost {
   std::chrono::milliseconds silent_for_{};
   raft::NodeId stepping_ = 0;  // whose message is looked at
   raft::Members members_;
+  raft::Members connected_;                               // The seeds, until the log names the members.
+  std::map<raft::NodeId, net::Endpoint> newer_members_;  // Known only from other members, until the log has them.
   std::uint32_t entry_version_ = 1;
   RaftThreadConfig config_;
   asio::io_context& service_;

@@ -26,6 +26,8 @@ struct RaftThreadConfig {
       seeds;  // of a node that joins: whom it answers until the log tells it the members; its log may be missing
   // Called in open(), after what the group begins with was written and before anything is promised to a peer.
   std::function<Result<void>()> formed;
+  // For raft::Transport::find_peer, with the members that this node knows. Called on the service's thread.
+  std::function<void(const raft::Members&, raft::NodeId, raft::Transport::PeerFound)> find_peer;
   std::string directory;  // of the log; made when it is not there
   raft::GroupConfig group;
   raft::TransportConfig transport;
