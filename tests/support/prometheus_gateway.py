@@ -21,6 +21,7 @@ class Request:
     span_s: float
     step_s: float
     headers: dict[str, str]  # with names in lower case
+    parameters: dict[str, str]
 
 
 @dataclasses.dataclass
@@ -51,7 +52,9 @@ def serving(
                 float(given["end"]) - float(given["start"]),
                 {k.lower(): v for k, v in self.headers.items()},
             )
-            request = Request(len(requests), time.monotonic(), given["query"], span_s, float(given["step"]), headers)
+            request = Request(
+                len(requests), time.monotonic(), given["query"], span_s, float(given["step"]), headers, given
+            )
             requests.append(request)
             if refusal := refuse(request):
                 error = {"status": "error", "errorType": "execution", "error": refusal.error}

@@ -35,6 +35,13 @@ constexpr std::size_t kMatrixValuesMax = 8'000'000, kMatrixBytesMax = std::size_
 
 std::string wait_text(std::chrono::duration<double> wait) { return duration_text(wait.count()); }
 
+// While one of its stores is down, Thanos by default returns what the others have, which looks like a short history.
+// Other servers ignore the parameter.
+std::string complete_range_url(const source_prometheus::Options& request, const TimeRange& range) {
+  const bool is_chosen = request.url.contains("?partial_response=") || request.url.contains("&partial_response=");
+  return source_prometheus::range_url(request, range) + (is_chosen ? "" : "&partial_response=false");
+}
+
 void add_to_matrix(const boost::json::value& labels, const boost::json::array& pairs, const survey::Grid& grid,
                    survey::Matrix& matrix) {
   survey::Labels names;
@@ -91,18 +98,24 @@ PrometheusClient::Attempt PrometheusClient::send(const source_prometheus::Option
   lock.unlock();
   http::GetOptions options{timeout_, kResponseBytesMax, {request.headers.begin(), request.headers.end()}, tls_};
   boost::asio::io_context io(1);
-  auto received = init::run_blocking(io, http::get(source_prometheus::range_url(request, range), std::move(options)));
+  auto received = init::run_blocking(io, http::get(complete_range_url(request, range), std::move(options)));
   lock.lock();
   if (!received) {
     Error& error = received.error();
-    if (error.code == Errc::timeout) error.message = "no response within " + wait_text(timeout_);
+    const bool has_timed_out = error.code == Errc::timeout;
+    if (has_timed_out) error.message = "no response within " + wait_text(timeout_);
     // A server that has spoken HTTP before has dropped the connection, as in a restart.
     if (error.code == Errc::corrupt && has_responded_) error.code = Errc::unavailable;
-    return {std::unexpected(std::move(error))};
+    return {.response = std::unexpected(std::move(error)), .has_timed_out = has_timed_out};
   }
   has_responded_ = true;
   lock.unlock();
-  return {source_prometheus::parse_range_response(received->status, received->body), received->body.size(),
+  auto response = source_prometheus::parse_range_response(received->status, received->body);
+  // These are the words with which Thanos passes on the failure of a store.
+  if (!response && received->body.contains("rpc error"))
+    response.error().message +=
+        " (to ignore a store of Thanos, pass --prometheus-option queryParameters=partial_response=true)";
+  return {std::move(response), received->body.size(),
           std::chrono::seconds(parse_number<std::uint32_t>(received->headers["retry-after"]).value_or(0))};
 }
 
@@ -171,13 +184,14 @@ PrometheusClient::Attempt PrometheusClient::send_until_complete(const source_pro
   }
 }
 
-Error PrometheusClient::with_advice(Error error) const {
+Error PrometheusClient::with_advice(const Attempt& failed) const {
+  Error error = failed.response.error();
   const bool is_unreachable = error.code == Errc::timeout || error.code == Errc::unavailable;
   const std::scoped_lock lock(mutex_);
   std::string closed = is_unreachable && !has_responded_ ? InstalledScaler::closed_ports({address_}, true) : "";
   if (!closed.empty()) {
     error.message = std::move(closed);
-  } else if (error.message.starts_with("no response") && !given_up_) {
+  } else if (failed.has_timed_out && !given_up_) {
     error.message += "; raise --step, or pass --prometheus-option timeout=60s";
   }
   return in_context("Prometheus at " + address_, std::move(error));
@@ -198,7 +212,7 @@ Result<void> PrometheusClient::read_range(const std::string& query, const TimeRa
     if (!attempt.response) {
       const std::int64_t span_ms = part.end_ms - part.start_ms;
       if (attempt.response.error().code != Errc::resource_exhausted || span_ms <= kPartMsMin)
-        return std::unexpected(with_advice(attempt.response.error()));
+        return std::unexpected(with_advice(attempt));
       points = (span_ms / range.step_ms + 2) / 2;
       is_shortened = true;
       continue;
@@ -206,9 +220,10 @@ Result<void> PrometheusClient::read_range(const std::string& query, const TimeRa
     if (attempt.response->is_partial && !limits.accepts_partial)
       return fail(Errc::unavailable, "Prometheus at {}: its response was partial", address_);
     if (bytes += attempt.bytes; bytes > limits.bytes)
-      return fail(Errc::resource_exhausted, "Prometheus at {}: the result is too large", address_);
+      return fail(Errc::resource_exhausted, "Prometheus at {}: the result is too large{}", address_,
+                  limits.size_advice);
     if (const auto passed = attempt.response->pass_series_to(sink); !passed)
-      return std::unexpected(with_advice(passed.error()));
+      return std::unexpected(in_context("Prometheus at " + address_, passed.error()));
     part.start_ms = part.end_ms + range.step_ms;
     lock.lock();
     has_used_partial_ |= attempt.response->is_partial;

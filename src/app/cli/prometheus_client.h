@@ -19,6 +19,7 @@ class PrometheusClient {
     std::int64_t points_per_request = source_prometheus::kPointsPerQueryMax;
     std::size_t bytes = std::size_t{32} << 20;  // of all responses; then resource_exhausted
     bool accepts_partial = true;                // Otherwise a response that stays partial is an error.
+    std::string_view size_advice{};             // ends the error for too many bytes
   };
 
   static Result<std::unique_ptr<PrometheusClient>> open(const PrometheusOptions& options);
@@ -41,6 +42,7 @@ class PrometheusClient {
     Result<source_prometheus::RangeResponse> response;
     std::size_t bytes = 0;
     std::chrono::seconds retry_after{0};
+    bool has_timed_out = false;
 
     bool is_temporary() const;
   };
@@ -54,7 +56,7 @@ class PrometheusClient {
   bool pause_after(const Attempt& failed, int failures, Clock::time_point deadline);
   Attempt send_until_complete(const source_prometheus::Options& request, const source_prometheus::TimeRange& range,
                               bool is_shortened);
-  Error with_advice(Error error) const;
+  Error with_advice(const Attempt& failed) const;
 
   PrometheusRequests requests_;
   std::chrono::microseconds retry_for_;

@@ -80,11 +80,9 @@ Result<PrometheusLoad> read_prometheus_load(const PrometheusOptions& options, co
     boost::json::array& joined = by_labels[boost::json::serialize(labels)];
     joined.insert(joined.end(), values.begin(), values.end());
   };
-  if (auto done = (*client)->read_range(query, {range->start_ms, range->end_ms(), range->step_ms}, {}, join); !done) {
-    if (done.error().message.ends_with("too large"))
-      done.error().message += "; aggregate the query with sum(), or raise --step";
+  const PrometheusClient::Limits limits{.size_advice = "; aggregate the query with sum(), or raise --step"};
+  if (auto done = (*client)->read_range(query, {range->start_ms, range->end_ms(), range->step_ms}, limits, join); !done)
     return std::unexpected(done.error());
-  }
   if (by_labels.empty()) {
     return fail(Errc::not_found, "Prometheus at {}: the query matched no series in the last {}", (*client)->address(),
                 span_text(range->end_ms() - range->start_ms));

@@ -14,7 +14,7 @@ from support.prometheus_gateway import Refusal
 ACTIVE, IDLE, DAYS = 40, 30, 2
 RATES = rates_of(daily_wave(190), DAYS)
 SCRAPES = DAYS * 1440 + 1
-IN_A_BATCH = 30  # the number of a request after those that find the groups
+IN_A_BATCH = 31  # the number of a request after those that find the groups
 
 
 def all_series(end_s):
@@ -152,6 +152,42 @@ def test_partial_data_gives_no_figure(url, marks, code, expected):
 
 def test_a_partial_response_is_retried(url):
     assert_complete(*survey(url, change=lose_a_shard({"isPartial": True}, times=1))[:2])
+
+
+STORE_IS_DOWN = Refusal(500, error="proxy Series(): rpc error: code = Aborted desc = connection refused")
+
+
+def thanos(is_store_down):
+    """While its store is down, it fails, or if that is allowed returns only the last hour."""
+
+    def refuse(request):
+        is_refused = is_store_down(request) and request.parameters.get("partial_response") == "false"
+        return STORE_IS_DOWN if is_refused else None
+
+    def change(request, document):
+        if is_store_down(request):
+            document["warnings"] = ["a store is down"]
+            for series in document["data"]["result"]:
+                series["values"] = [pair for pair in series["values"] if pair[0] > time.time() - 3600]
+
+    return {"refuse": refuse, "change": change}
+
+
+def test_a_partial_response_of_thanos_does_not_shorten_the_history(url):
+    # This request finds the part of the range in which the exporter ran.
+    presence = next(one for one in survey(url)[2] if "kafka_consumergroup_members" in one.query)
+    done, reasons, _ = survey(url, **thanos(lambda request: request.number == presence.number))
+    assert_complete(done, reasons)
+    assert json.loads(done.stdout)["groups"][0]["covered_hours"] == pytest.approx(3, abs=0.1)
+
+
+def test_a_store_of_thanos_that_stays_down_names_the_option_that_ignores_it(url):
+    option = "queryParameters=partial_response=true"
+    done, _, _ = survey(url, "--prometheus-retry-for=1s", **thanos(lambda _: True))
+    assert done.returncode == 1 and f"--prometheus-option {option}" in done.stderr
+    done, reasons, _ = survey(url, "--prometheus-option", option, **thanos(lambda _: True))
+    assert_complete(done, reasons)
+    assert "a store is down" in done.stderr
 
 
 def test_a_warning_alone_withholds_nothing(url):
