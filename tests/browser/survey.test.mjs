@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -60,8 +60,8 @@ describe('the survey page', { skip: without }, () => {
     const { page, problems } = await report(['--example'], 390);
     assert.match(await page.locator('h1').innerText(), /would have saved at least [\d,]+ of [\d,]+ member-hours/);
     assert.equal(await page.locator('section h3').first().innerText(), 'order-fulfilment kafka');
-    assert.ok((await page.locator('path.predicted').count()) >= 4);
-    const column = (number) => page.locator(`#groups td:nth-child(${number})`).allInnerTexts();
+    assert.ok((await page.locator('path.scaled').count()) >= 4);
+    const column = (number) => page.locator(`#groups tbody td:nth-child(${number})`).allInnerTexts();
     await page.getByRole('button', { name: 'Member-hours' }).click();
     assert.deepEqual(await column(3), ['4,032', '2,688', '2,016', '1,344', '672', '504']);
     await page.getByRole('button', { name: 'Member-hours' }).press('Enter');
@@ -105,10 +105,44 @@ describe('the survey page', { skip: without }, () => {
     for (const flags of [['--target-delay', '5s'], ['--startup', '20m', '--rebalance-pause', '5m']]) {
       const { page } = await report(['--example', ...flags]);
       const text = await page.locator('h1').innerText();
-      const meeting = await page.locator('#groups td[data-label="Predicted late"]:not(.late)').count();
+      const meeting = await page.locator('#groups tbody td[data-label="Predicted late"]:not(.late)').count();
       assert.ok(meeting < 6 && /(would|might) miss the target/.test(text), text);
       assert.equal(Number(/ in (\d) group/.exec(text)?.[1] ?? 0), meeting);
     }
+  });
+
+  test('the rows that are not marked add up to the total and the headline', async () => {
+    const { page } = await report(['--example', '--startup', '5m']);
+    const saved = async (rows) => (await page.locator(`#groups ${rows} td[data-label="Hours saved"]`).allInnerTexts())
+      .reduce((sum, text) => sum + Number(text.replaceAll(',', '')), 0);
+    assert.ok((await page.locator('tr.apart').count()) > 0);
+    assert.ok(Math.abs((await saved('tbody tr:not(.apart)')) - (await saved('tfoot'))) <= 3);
+    assert.ok((await page.locator('h1').innerText()).includes((await saved('tfoot')).toLocaleString('en')));
+  });
+
+  test('the result of an applied object comes first, and fits a phone and A4', async () => {
+    const server = createServer(answer).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const metadata = { bootstrapServers: 'kafka:9092', consumerGroup: MARKUP };
+    const file = join(directory, 'applied.json');
+    writeFileSync(file, JSON.stringify({
+      apiVersion: 'keda.sh/v1alpha1',
+      kind: 'ScaledObject',
+      metadata: { name: 'billing', namespace: 'shop', creationTimestamp: '2020-01-01T00:00:00Z' },
+      spec: { scaleTargetRef: { name: 'billing' }, triggers: [{ type: 'kafka', metadata }] },
+      status: { originalReplicaCount: 16 },
+    }));
+    const flags = ['--prometheus', `http://127.0.0.1:${server.address().port}`, '--range', '1d', '-f', file];
+    const { page, problems } = await report(flags, 390).finally(() => server.close());
+    assert.equal(await page.locator('h1').innerText(),
+      'Scaling saved 192 of 384 pod-hours (50 %) in 1 workload that met its target.');
+    assert.equal(await page.locator('#results tbody td[data-label="Late"]').innerText(), '0 %');
+    assert.deepEqual(await hidden(page), []);
+    await page.setViewportSize({ width: 700, height: 860 });
+    await page.emulateMedia({ media: 'print' });
+    assert.deepEqual(await hidden(page), []);
+    assert.equal(await page.locator('img').count(), 0);
+    assert.deepEqual(problems, []);
   });
 
   test('markup in names stays text', async () => {

@@ -1,8 +1,10 @@
 """Generated histories of consumer groups, in the series of the exporters that `gantry survey` reads."""
 
+import bisect
 import dataclasses
 import itertools
 import math
+import random
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
@@ -74,6 +76,12 @@ EXPORTERS = {
         "kafka_consumer_group_members",
         "kafka_consumer_group_lag_sum",
     ),
+    "otel-dotted": Names(
+        "kafka.partition.current_offset",
+        "kafka.consumer_group.offset",
+        "kafka.consumer_group.members",
+        "kafka.consumer_group.lag_sum",
+    ),
     "redpanda": Names(
         "redpanda_kafka_max_offset",
         "redpanda_kafka_consumer_group_committed_offset",
@@ -133,6 +141,21 @@ def fixed_group(group: str, rates: Sequence[float], members: int, capacity: floa
     return History(group, f"{group}-in", queues, produced[::stride], committed[::stride], [members] * scrapes)
 
 
+def _at(values: Sequence[float], second: float) -> float:
+    """Interpolates values that are one tick apart."""
+    tick, part = divmod(second / TICK_S, 1)
+    before = values[int(tick)]
+    return before + part * (values[min(len(values) - 1, int(tick) + 1)] - before)
+
+
+def collection_times(cycle_s: float, length_s: int) -> list[float]:
+    """The seconds at which an exporter with its own clock reads the offsets. Its cycle varies a little."""
+    rng, times = random.Random(cycle_s), [0.0]
+    while times[-1] < length_s:
+        times.append(times[-1] + cycle_s + rng.uniform(-0.5, 0.5))
+    return times
+
+
 @dataclasses.dataclass
 class AssignedGroup:
     """A group of a fixed size whose members each read their own queues, and cannot help each other."""
@@ -170,18 +193,18 @@ class AssignedGroup:
         by_load = {load: late(done) for load, done in self.progress.items()}
         return sum(s * by_load[load] for s, load in zip(self.shares, self.loads, strict=True)) / self.arrived[-1]
 
-    def _commits(self, done: list[float]) -> list[float]:
+    def _commits(self, done: list[float], seconds: Sequence[float]) -> list[float]:
         # A client's timer runs a little late, so its commits drift against the scrapes.
-        period_s, commits = self.commit_s * 1.003, []
-        for second in range(0, len(done) * TICK_S, SCRAPE_S):
-            tick, part = divmod(second // period_s * period_s / TICK_S, 1)
-            before = done[int(tick)]
-            commits.append(before + part * (done[min(len(done) - 1, int(tick) + 1)] - before))
-        return commits
+        period_s = self.commit_s * 1.003
+        return [_at(done, second // period_s * period_s) for second in seconds]
 
-    def history(self, group: str) -> History:
-        produced = self.arrived[:: SCRAPE_S // TICK_S]
-        commits = {load: self._commits(done) for load, done in self.progress.items()}
+    def history(self, group: str, collected_at: Sequence[float] = ()) -> History:
+        """Each scrape shows the last of these collections, or without any the offsets of its own moment."""
+        seconds: Sequence[float] = range(0, len(self.arrived) * TICK_S, SCRAPE_S)
+        if collected_at:
+            seconds = [collected_at[bisect.bisect_right(collected_at, second) - 1] for second in seconds]
+        produced = [_at(self.arrived, second) for second in seconds]
+        commits = {load: self._commits(done, seconds) for load, done in self.progress.items()}
         queues = [
             Queue(*([(BASE_OFFSET + share * total) // 1 for total in sums] for sums in (produced, commits[load])))
             for share, load in zip(self.shares, self.loads, strict=True)

@@ -7,7 +7,7 @@
 #include "cli/sources.h"
 #include "cli/values.h"
 #include "kube/quantity.h"
-#include "policy_file/policies.h"
+#include "policy_file/cluster_policies.h"
 #include "queueing/topic_names.h"
 
 namespace gantry::cli {
@@ -41,8 +41,10 @@ survey::GroupTrigger group_trigger(const policy_file::FilePolicy& object, std::s
   return trigger;
 }
 
-Result<survey::ManifestWorkload> manifest_workload(const policy_file::FilePolicy& object, const std::string& file) {
+Result<survey::ManifestWorkload> manifest_workload(const policy_file::ClusterPolicy& read, const std::string& file) {
+  const policy_file::FilePolicy& object = read.object;
   survey::ManifestWorkload workload{object.namespace_name, object.policy.name};
+  if (read.created_ms) workload.creation = {*read.created_ms, read.original_replicas, read.took_over_hpa};
   if (!object.cpu_request.empty()) {
     const auto cores = kube::parse_quantity(object.cpu_request);
     if (!cores || cores->value < 0) {
@@ -52,8 +54,9 @@ Result<survey::ManifestWorkload> manifest_workload(const policy_file::FilePolicy
     if (cores->value > 0) workload.cores = cores->value;
   }
   if (!object.other_triggers.empty())
-    workload.reason =
+    workload.why_unpredictable =
         fmt::format("its trigger on {} is not simulated, and may keep more pods", list_text(object.other_triggers));
+  if (read.has_formula) workload.why_unpredictable = "its formula is not simulated";
   for (std::size_t i = 0; i < object.subjects.size(); ++i) {
     const policy_file::TriggerSubject& subject = object.subjects[i];
     if (subject.group.empty()) {
@@ -79,29 +82,32 @@ Result<std::vector<std::string>> survey_manifest_files(const std::vector<std::st
   return all;
 }
 
-Result<std::vector<survey::ManifestWorkload>> read_survey_manifests(const std::vector<std::string>& paths) {
+Result<SurveyManifests> read_survey_manifests(const std::vector<std::string>& paths) {
   constexpr std::int64_t kHpaSyncPeriodMs = 15'000;  // of a cluster; the annotation is for `gantry up`
   const triggers::SourceTable sources = trigger_sources();
-  std::vector<survey::ManifestWorkload> workloads;
+  SurveyManifests manifests;
   std::set<std::pair<std::string, std::string>> names;
   const auto files = survey_manifest_files(paths);
   if (!files) return std::unexpected(files.error());
   for (const std::string& file : *files) {
     const auto text = read_file_or_input(file);
     if (!text) return fail(Errc::invalid_argument, "{}", text.error().message);
-    const auto read = policy_file::read_any_policies(*text, file, sources, kHpaSyncPeriodMs);
+    const auto read = policy_file::read_cluster_policies(*text, file, sources, kHpaSyncPeriodMs);
     if (!read) return std::unexpected(read.error());
-    for (const policy_file::FilePolicy& object : read->policies) {
+    manifests.warnings.append_range(read->unread);
+    for (const policy_file::ClusterPolicy& policy : read->policies) {
+      const policy_file::FilePolicy& object = policy.object;
       if (!names.emplace(object.namespace_name, object.policy.name).second) {
         return fail(Errc::invalid_argument, "{}:{}: {}/{} is given twice", file, object.line, object.namespace_name,
                     object.policy.name);
       }
-      auto workload = manifest_workload(object, file);
+      auto workload = manifest_workload(policy, file);
       if (!workload) return std::unexpected(workload.error());
-      workloads.push_back(std::move(*workload));
+      manifests.workloads.push_back(std::move(*workload));
     }
   }
-  if (!workloads.empty()) return workloads;
+  if (!manifests.workloads.empty()) return manifests;
+  if (!manifests.warnings.empty()) return fail(Errc::invalid_argument, "{}", manifests.warnings.front());
   return fail(Errc::invalid_argument, "{}: expected a ScaledObject with a RocketMQ or Kafka trigger", list_text(paths));
 }
 

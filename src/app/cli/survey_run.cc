@@ -14,6 +14,7 @@
 #include "cli/prometheus_client.h"
 #include "cli/survey_manifests.h"
 #include "net/output_file.h"
+#include "survey/applied.h"
 #include "survey/example.h"
 #include "survey/page.h"
 #include "survey/reader.h"
@@ -55,8 +56,9 @@ class PrometheusSurvey {
     const auto range = prometheus_range(prometheus);
     if (!range) return std::unexpected(range.error());
     progress_.show("looking for consumer groups");
-    auto plan = survey::plan_survey(run_query_, *range,
-                                    {prometheus.selector, options_.cluster_label, prometheus.step.count() != 0});
+    auto plan = survey::plan_survey(
+        run_query_, *range,
+        {prometheus.selector, options_.cluster_label, prometheus.step.count() != 0, survey::groups_of(workloads)});
     if (!plan) return std::unexpected(with_advice(plan.error()));
     if (!workloads.empty()) workloads_.emplace(std::move(workloads), options_.assumptions, *plan);
     for (const survey::Batch& batch : plan->batches) groups_ += batch.groups.size();
@@ -132,15 +134,13 @@ class PrometheusSurvey {
 };
 
 Result<SurveyOutcome> prometheus_survey(const SurveyOptions& options) {
-  std::vector<survey::ManifestWorkload> workloads;
-  if (!options.manifests.empty()) {
-    auto read = read_survey_manifests(options.manifests);
-    if (!read) return std::unexpected(read.error());
-    workloads = std::move(*read);
-  }
+  auto manifests = options.manifests.empty() ? SurveyManifests() : read_survey_manifests(options.manifests);
+  if (!manifests) return std::unexpected(manifests.error());
   const auto client = PrometheusClient::open(options.prometheus);
   if (!client) return std::unexpected(client.error());
-  return PrometheusSurvey(options, **client).run(std::move(workloads));
+  auto outcome = PrometheusSurvey(options, **client).run(std::move(manifests->workloads));
+  if (outcome) outcome->survey.warnings.append_range(manifests->warnings);
+  return outcome;
 }
 
 survey::Survey example_survey(const survey::Assumptions& assumptions) {
@@ -156,9 +156,18 @@ void print_survey(const survey::Survey& survey, Format format) {
     const boost::json::value document = survey::survey_json(survey);
     return print(format == Format::json ? json_text(document) + "\n" : to_yaml(document));
   }
-  std::string text = fmt::format("{} from {}, {}\n{}\n", survey::subject_text(survey), survey.origin,
-                                 survey::period_text(survey.grid), survey::headline(survey));
-  if (const auto rows = survey::survey_rows(survey); rows.size() > 1) text += "\n" + to_table(rows);
+  std::vector<std::string> results;
+  const auto add_result = [&](const std::string& headline, const std::vector<std::vector<std::string>>& table) {
+    results.push_back(headline + "\n" + (table.size() > 1 ? "\n" + to_table(table) : ""));
+  };
+  if (const auto applied = survey::applied_among(survey.workloads); !applied.empty()) {
+    const std::string omissions = survey::real_omissions(applied);
+    add_result(survey::real_headline(applied) + (omissions.empty() ? "" : "\n" + omissions),
+               survey::real_table(applied));
+  }
+  if (!survey::predicted_rows(survey).empty()) add_result(survey::headline(survey), survey::survey_rows(survey));
+  std::string text = fmt::format("{} from {}, {}\n{}", survey::subject_text(survey), survey.origin,
+                                 survey::period_text(survey.grid), fmt::join(results, "\n"));
   for (const std::string& line : survey::closing_lines(survey)) text += escape_line(line) + "\n";
   print(text);
 }

@@ -80,4 +80,10 @@ Result<Objects> read_objects(std::string_view text, const std::string& file) {
   return objects;
 }
 
+Objects objects_in(const yaml::Node& document, const std::string& file) {
+  ObjectCollector collector(file);
+  collector.add(document);
+  return collector.finish();
+}
+
 }  // namespace gantry::policy_file

@@ -16,4 +16,7 @@ struct Objects {
 // Fails with invalid_argument if the text is not YAML.
 Result<Objects> read_objects(std::string_view text, const std::string& file);
 
+// The same for one document, or one item of a list.
+Objects objects_in(const yaml::Node& document, const std::string& file);
+
 }  // namespace gantry::policy_file

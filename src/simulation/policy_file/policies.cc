@@ -153,8 +153,13 @@ Result<PolicyFile> read_any_policies(std::string_view text, const std::string& f
                                      const triggers::SourceTable& sources, std::optional<std::int64_t> sync_period_ms) {
   auto objects = read_objects(text, file);
   if (!objects) return std::unexpected(objects.error());
-  if (!objects->problems.empty()) return std::unexpected(yaml::to_error(objects->problems));
-  kube::Manifest& manifest = objects->manifest;
+  return policies_of(std::move(*objects), file, sources, sync_period_ms);
+}
+
+Result<PolicyFile> policies_of(Objects objects, const std::string& file, const triggers::SourceTable& sources,
+                               std::optional<std::int64_t> sync_period_ms) {
+  if (!objects.problems.empty()) return std::unexpected(yaml::to_error(objects.problems));
+  kube::Manifest& manifest = objects.manifest;
   PolicyFile result;
   result.notes = manifest.notes;
   for (kube::ScaledObject& object : manifest.scaled_objects) {

@@ -38,7 +38,13 @@ struct PolicyFile {
 Result<PolicyFile> read_any_policies(std::string_view text, const std::string& file,
                                      const triggers::SourceTable& sources, std::optional<std::int64_t> sync_period_ms);
 
-// The same, but a file without a policy is an error.
+struct Objects;
+
+// The same for objects that have been read.
+Result<PolicyFile> policies_of(Objects objects, const std::string& file, const triggers::SourceTable& sources,
+                               std::optional<std::int64_t> sync_period_ms);
+
+// Like read_any_policies(), but a file without a policy is an error.
 Result<PolicyFile> read_policies(std::string_view text, const std::string& file, const triggers::SourceTable& sources,
                                  std::optional<std::int64_t> sync_period_ms);
 

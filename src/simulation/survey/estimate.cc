@@ -8,7 +8,7 @@ namespace gantry::survey {
 void Estimate::set_sizes(const Sizes& sizes) {
   const double step_hours = grid.step_s() / 3'600;
   real->replica_hours = sum_of(sizes.real) * step_hours;
-  predicted->replica_hours = sum_of(sizes.predicted) * step_hours;
+  if (predicted) predicted->replica_hours = sum_of(sizes.predicted) * step_hours;
   const std::size_t steps = sizes.real.size(), points = std::min(kChartPointsMax, steps);
   std::vector<ChartPoint> sums(points);
   Values counts(points);
@@ -16,13 +16,16 @@ void Estimate::set_sizes(const Sizes& sizes) {
     if (std::isnan(sizes.real[i])) continue;
     const std::size_t point = i * points / steps;
     sums[point].replicas += sizes.real[i];
-    sums[point].predicted_replicas += sizes.predicted[i];
+    sums[point].predicted_replicas += predicted ? sizes.predicted[i] : 0;
+    sums[point].has_late_messages |= sizes.late[i] > 0;
+    peak_replicas = std::max(peak_replicas, sizes.real[i]);
     ++counts[point];
   }
   covered_hours = sum_of(counts) * step_hours;
   chart.assign(points, std::nullopt);
   for (std::size_t i = 0; i < points; ++i) {
-    if (counts[i] > 0) chart[i] = {sums[i].replicas / counts[i], sums[i].predicted_replicas / counts[i]};
+    if (counts[i] == 0) continue;
+    chart[i] = {sums[i].replicas / counts[i], sums[i].predicted_replicas / counts[i], sums[i].has_late_messages};
   }
 }
 

@@ -23,17 +23,19 @@ struct Exporter {
   std::string_view produced_matcher{};  // excludes the series of `produced` that are no topics
   bool groups_lack_cluster = false;     // `lag` and `members` lack the label `cluster` of the offsets
   bool is_in_brokers = false;           // Each broker serves a part of the series.
+  double cycle_max_s = 300;             // between collections on its own clock; 0: it collects when it is scraped
 };
 
 // Of two that record one cluster for equally long, the earlier one is preferred.
 inline constexpr std::array kExporters = {
-    // Gantry's Kafka exporter has the same series.
+    // It collects when it is scraped. Gantry's Kafka exporter has the same series, and by default a cycle of 15 s.
     Exporter{.name = "kafka_exporter",
              .committed = "kafka_consumergroup_current_offset",
              .produced = "kafka_topic_partition_current_offset",
              .members = "kafka_consumergroup_members",
              .lag = "kafka_consumergroup_lag_sum",
-             .group_label = "consumergroup"},
+             .group_label = "consumergroup",
+             .cycle_max_s = 15},
     Exporter{.name = "gantry exporter",
              .is_kafka = false,
              .committed = "gantry_rocketmq_group_consumed_messages_total",
@@ -59,7 +61,8 @@ inline constexpr std::array kExporters = {
              .part_lag = "kminion_kafka_consumer_group_topic_partition_lag",
              .group_label = "group_id",
              .topic_label = "topic_name",
-             .part_label = "partition_id"},
+             .part_label = "partition_id",
+             .cycle_max_s = 0},
     Exporter{.name = "OpenTelemetry's kafkametrics",
              .committed = "kafka_consumer_group_offset_ratio",
              .produced = "kafka_partition_current_offset_ratio",
@@ -71,6 +74,12 @@ inline constexpr std::array kExporters = {
              .produced = "kafka_partition_current_offset",
              .members = "kafka_consumer_group_members",
              .lag = "kafka_consumer_group_lag_sum"},
+    // The same in a server that keeps the dots, as VictoriaMetrics does.
+    Exporter{.name = "OpenTelemetry's kafkametrics",
+             .committed = "kafka.consumer_group.offset",
+             .produced = "kafka.partition.current_offset",
+             .members = "kafka.consumer_group.members",
+             .lag = "kafka.consumer_group.lag_sum"},
     Exporter{.name = "Redpanda",
              .committed = "redpanda_kafka_consumer_group_committed_offset",
              .produced = "redpanda_kafka_max_offset",
@@ -79,7 +88,8 @@ inline constexpr std::array kExporters = {
              .topic_label = "redpanda_topic",
              .part_label = "redpanda_partition",
              .produced_matcher = R"(redpanda_namespace=~"kafka|")",
-             .is_in_brokers = true},
+             .is_in_brokers = true,
+             .cycle_max_s = 0},
     // It shows no members that lack a partition.
     Exporter{.name = "kafka-lag-exporter",
              .committed = "kafka_consumergroup_group_offset",

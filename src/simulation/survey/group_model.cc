@@ -5,15 +5,19 @@
 
 #include "base/duration.h"
 #include "base/list_text.h"
+#include "base/words.h"
 #include "survey/waits.h"
 
 namespace gantry::survey {
 namespace {
 
 constexpr double kCoveredSecondsMin = 1'800;
-constexpr double kMemberlessShareMax = 0.05;  // of the consumed messages
-constexpr double kSkippedFactor = 1.5;        // Offsets that advance this much faster than proven show no work.
-constexpr double kNotedShare = 0.1;           // of the messages, if they are skipped
+constexpr double kStuckSecondsMin = 1'800;      // without a commit, while messages wait
+constexpr double kBatchFactor = 1.25;           // times the proven rate
+constexpr double kBatchesApartSeconds = 3'600;  // Fast messages recur if they are this far apart.
+constexpr double kMemberlessShareMax = 0.05;    // of the consumed messages
+constexpr double kSkippedFactor = 1.5;          // Offsets that advance this much faster than proven show no work.
+constexpr double kNotedShare = 0.1;             // of the messages, if they are skipped
 constexpr double kMajorTopicShare = 0.1;
 constexpr double kSlowShareMax = 0.25;  // of the time. More is no spell.
 constexpr std::int32_t kModelledQueuesMax = 10'000;
@@ -59,35 +63,87 @@ class ModelBuilder {
     }
   }
 
-  Result<GroupModel> build() {
-    describe_history();
-    if (covered_seconds() < kCoveredSecondsMin)
-      return fail(Errc::not_found, "its series cover less than {}", duration_text(kCoveredSecondsMin));
-    if (memberless_messages() > kMemberlessShareMax * sum_of(flow_.total.consumed)) {
-      return fail(Errc::not_found, "its offsets advance while the exporter shows no members, as with {}",
-                  history_.is_kafka ? "KIP-848 or assign()" : "consumers behind Apache's proxy");
-    }
-    count_queues();
-    find_rate();
-    if (rate() > 0) leave_out_skipped_messages();
-    Waits waits = recorded_waits();
-    result_.real = {sum_of(flow_.members) * step_s() / 3'600, waits.late_share()};
-    if (rate() == 0) return fail(Errc::not_found, "it consumed too rarely or too briefly to prove a rate");
-    if (const auto checked = check_by_replay(); !checked) return std::unexpected(checked.error());
-    model_.work = work();
-    if (result_.is_lower_bound) result_.rate.per_member = std::max(rate(), rate_with_most_partitions());
-    model_.commit_interval_s = flow_.commit_interval_s;
-    model_.late = std::move(waits.late);
-    model_.members = std::move(flow_.members);
-    model_.arrived = std::move(flow_.total.arrived);
-    return std::move(model_);
+  GroupModels build() {
+    GroupModels models;
+    if (const auto built = build_into(models); !built) result_.reason = built.error().message;
+    return models;
   }
 
  private:
   double step_s() const { return flow_.grid.step_s(); }
-  double rate() const { return result_.rate.per_member; }
+  double rate() const { return model_.rate.per_member; }
   double covered_seconds() const { return static_cast<double>(covered_.size()) * step_s(); }
   void note(std::string sentence) { result_.notes.push_back(std::move(sentence)); }
+
+  Result<void> build_into(GroupModels& models) {
+    const auto too_short = fail(Errc::not_found, "its series cover less than {}", duration_text(kCoveredSecondsMin));
+    if (covered_.empty()) return too_short;
+    describe_history();
+    if (memberless_messages() > kMemberlessShareMax * sum_of(flow_.total.consumed)) {
+      return fail(Errc::not_found, "its offsets advance while the exporter shows no members, as with {}",
+                  history_.is_kafka ? "KIP-848 or assign()" : "consumers behind Apache's proxy");
+    }
+    models.record.notes = result_.notes;
+    count_queues();
+    find_rate();
+    // The recorded late share counts all messages but those of a single flood, which only a long history can tell.
+    std::optional<double> late_share;
+    if (covered_seconds() < 2 * kBatchesApartSeconds) late_share = recorded_waits().late_share();
+    if (const double batch_rate = rate() > 0 ? recurring_batch_rate() : 0; batch_rate > kBatchFactor * rate()) {
+      ModelBuilder faster = *this;
+      faster.model_.rate = {batch_rate};
+      faster.model_.counts_batches = true;
+      faster.find_waits();
+      late_share = late_share.value_or(faster.waits_.late_share());
+      models.with_batches = faster.finished_model();
+    }
+    const double all_messages = sum_of(flow_.total.arrived);
+    find_waits();
+    if (sum_of(flow_.total.arrived) < (1 - kNotedShare) * all_messages) {
+      note(
+          "Many of its messages passed faster than its proven rate, as with short batches or a filter. "
+          "Those times count as a full load.");
+    }
+    result_.real = {sum_of(flow_.members) * step_s() / 3'600, late_share.value_or(waits_.late_share())};
+    models.record.members = flow_.members;
+    models.record.late = waits_.late;
+    if (auto consuming = check_commits(models.record); !consuming) return consuming;
+    if (covered_seconds() < kCoveredSecondsMin) return too_short;
+    if (rate() == 0) return fail(Errc::not_found, "it consumed too rarely or too briefly to prove a rate");
+    if (auto checked = check_by_replay(); !checked) return checked;
+    models.proven = finished_model();
+    if (!model_.rate.is_measured) models.proven->rate.per_member = std::max(rate(), rate_with_most_partitions());
+    return {};
+  }
+
+  GroupModel finished_model() const {
+    GroupModel model = model_;
+    model.work = work();
+    model.commit_interval_s = flow_.commit_interval_s;
+    model.late = waits_.late;
+    model.members = flow_.members;
+    model.arrived = flow_.total.arrived;
+    return model;
+  }
+
+  // No policy helps a group that has stopped committing while its messages wait.
+  Result<void> check_commits(GroupRecord& record) {
+    const Flow& total = flow_.total;
+    const std::size_t first = commits_end(total), last = covered_.back();
+    std::size_t waiting_from = last + 1;
+    for (std::size_t i = last + 1; i-- > first && (total.lag[i] > 0 || std::isnan(flow_.members[i]));) waiting_from = i;
+    const double seconds = static_cast<double>(last + 1 - waiting_from) * step_s();
+    if (seconds >= std::max(kStuckSecondsMin, assumptions_.target_s()) && total.lag[last] > total.lag[waiting_from]) {
+      result_.is_stuck = true;
+      const std::string facts = fmt::format("has committed nothing for {}, while its lag grew to {}",
+                                            duration_text(seconds), plural(std::llround(total.lag[last]), "message"));
+      record.notes.push_back(fmt::format("It {}.", facts));
+      return fail(Errc::not_found, "it {}", facts);
+    }
+    if (first > 0) return {};
+    result_.is_idle = sum_of(total.arrived) == 0;
+    return fail(Errc::not_found, "{}", kNeverMoved);
+  }
 
   void describe_history() {
     result_.covered_hours = covered_seconds() / 3'600;
@@ -134,17 +190,16 @@ class ModelBuilder {
 
   void find_rate() {
     lanes_.push_back({flow_.total, workers_});
-    result_.rate = proven_rate(flow_.total, workers_, flow_.grid);
+    model_.rate = proven_rate(flow_.total, workers_, flow_.grid);
     if (flow_.hot) {
       lanes_ = lanes_around(*flow_.hot, flow_.skew, lanes_.front(), result_.queues);
       const ProvenRate busiest = proven_rate(lanes_.front().flow, lanes_.front().workers, flow_.grid);
-      if (busiest.per_member >= rate()) result_.rate = busiest;
+      if (busiest.per_member >= rate()) model_.rate = busiest;
       model_.skew = flow_.skew;
       note(fmt::format("One partition has {} of its messages, and only one member can read it.",
                        percent_text(flow_.skew.hot_share)));
     }
-    result_.is_lower_bound = !result_.rate.is_measured;
-    if (result_.rate.rests_on_one_backlog)
+    if (model_.rate.rests_on_one_backlog)
       note("Its rate rests on one backlog. If the members skipped those messages, the saving is too high.");
   }
 
@@ -155,37 +210,61 @@ class ModelBuilder {
     return capacities;
   }
 
-  // Messages that passed faster than proven, and left no lag, were at most a full load. A filter skipped them, or a
-  // part of a sum appeared.
-  void leave_out_skipped_messages() {
-    const double all = sum_of(flow_.total.arrived);
+  // The messages of the busiest lane in each step that passed faster than the rate allows, and left no lag.
+  Values fast_messages(const Values& capacities) const {
     const Flow& lead = lanes_.front().flow;
-    model_.speeds = speeds_of(lead, lanes_.front().workers, flow_.grid, rate());
-    const Values capacities = capacities_of(lanes_.front(), model_.speeds);
-    model_.has_skipped.resize(capacities.size());
     // Commits trail the work, so they can show it a step later.
     const auto most = [](const Values& values, std::size_t first) {
       return std::max(values[std::min(first, values.size() - 1)], values[std::min(first + 1, values.size() - 1)]);
     };
+    Values fast(capacities.size());
     double lag = 0;
     for (const std::size_t i : covered_) {
       if (i == 0 || std::isnan(capacities[i - 1])) lag = lead.lag[i];
       const double arrived = lead.arrived[i], limit = std::max(capacities[i], rate() * step_s());
       const double excess = std::min(lag + arrived - capacities[i] - most(lead.lag, i + 1), arrived - limit);
-      const double skipped = excess > 0 && most(lead.consumed, i) > limit ? excess : 0;
-      lag = std::max(0.0, lag + arrived - skipped - capacities[i]);
-      if (skipped == 0) continue;
-      const double kept = 1 - skipped / arrived;
+      fast[i] = excess > 0 && most(lead.consumed, i) > limit ? excess : 0;
+      lag = std::max(0.0, lag + arrived - fast[i] - capacities[i]);
+    }
+    return fast;
+  }
+
+  // The highest rate of one member within a step that fast messages reached on two occasions, or 0.
+  double recurring_batch_rate() const {
+    const Lane& lead = lanes_.front();
+    const Values fast = fast_messages(capacities_of(lead, Values(workers_.size(), 1)));
+    Values rates(fast.size());
+    for (const std::size_t i : covered_) {
+      if (fast[i] > 0 && lead.workers[i] > 0) rates[i] = rate() + fast[i] / lead.workers[i] / step_s();
+    }
+    const std::size_t apart = std::max<std::size_t>(2, flow_.grid.steps_in(kBatchesApartSeconds));
+    double earlier = 0, recurring = 0;
+    for (std::size_t i = apart; i < rates.size(); ++i) {
+      earlier = std::max(earlier, rates[i - apart]);
+      recurring = std::max(recurring, std::min(earlier, rates[i]));
+    }
+    return recurring;
+  }
+
+  // Fast messages were at most a full load. A filter skipped them, or a part of a sum appeared.
+  void leave_out_skipped_messages() {
+    Lane& lead = lanes_.front();
+    model_.speeds = speeds_of(lead.flow, lead.workers, flow_.grid, rate());
+    const Values skipped = fast_messages(capacities_of(lead, model_.speeds));
+    model_.has_skipped.resize(skipped.size());
+    for (const std::size_t i : covered_) {
+      if (skipped[i] == 0) continue;
+      const double kept = 1 - skipped[i] / lead.flow.arrived[i];
       flow_.total.arrived[i] *= kept;
       for (auto& [name, topic] : flow_.topics) topic.arrived[i] *= kept;
       for (Lane& lane : lanes_) lane.flow.arrived[i] *= kept;
       model_.has_skipped[i] = kept * kSkippedFactor < 1;
     }
-    if (sum_of(flow_.total.arrived) < (1 - kNotedShare) * all) {
-      note(
-          "Many of its messages passed faster than its proven rate, as with a filter. "
-          "Those times count as a full load.");
-    }
+  }
+
+  void find_waits() {
+    if (rate() > 0) leave_out_skipped_messages();
+    waits_ = recorded_waits();
   }
 
   Waits recorded_waits() const {
@@ -209,10 +288,10 @@ class ModelBuilder {
     const auto slow_steps = std::ranges::count_if(model_.speeds, [](double speed) { return speed < 1; });
     if (static_cast<double>(slow_steps) * step_s() > kSlowShareMax * covered_seconds())
       return fail(Errc::not_found, "it was often behind while its members did little, as with a stuck or hot queue");
-    if (std::abs(replayed.late_share() - result_.real->late_share) > kReplayErrorMax) {
+    if (std::abs(replayed.late_share() - waits_.late_share()) > kReplayErrorMax) {
       return fail(Errc::not_found,
                   "a replay at its proven rate makes {} of its messages late, and its history shows {}",
-                  percent_text(replayed.late_share()), percent_text(result_.real->late_share));
+                  percent_text(replayed.late_share()), percent_text(waits_.late_share()));
     }
     if (slow_steps > 0) {
       note(
@@ -268,15 +347,17 @@ class ModelBuilder {
   double peak_members_ = 0;
   Values workers_;
   std::vector<Lane> lanes_;  // The first is the busiest.
+  Waits waits_;
   GroupModel model_;
 };
 
 }  // namespace
 
-Result<GroupModel> model_of(const GroupHistory& history, const Assumptions& assumptions, GroupResult& result) {
+GroupModels models_of(const GroupHistory& history, const Assumptions& assumptions, GroupResult& result) {
   auto flow = flow_of(history);
-  if (!flow) return std::unexpected(flow.error());
-  return ModelBuilder(history, assumptions, std::move(*flow), result).build();
+  if (flow) return ModelBuilder(history, assumptions, std::move(*flow), result).build();
+  result.reason = flow.error().message;
+  return {};
 }
 
 }  // namespace gantry::survey

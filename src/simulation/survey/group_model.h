@@ -19,9 +19,26 @@ struct GroupModel {
   std::vector<bool> has_skipped;
   std::optional<Skew> skew;
   double commit_interval_s = 0;
+  ProvenRate rate;
+  bool counts_batches = false;  // as GroupModels::with_batches does
 };
 
-// Fills in what `result` says of the group as it ran. Errors: not_found, with the reason why there is no model.
-Result<GroupModel> model_of(const GroupHistory& history, const Assumptions& assumptions, GroupResult& result);
+// What a history shows of a group as it ran. It needs no model.
+struct GroupRecord {
+  Values members;  // as in GroupModel
+  Values late;
+  std::vector<std::string> notes;
+};
+
+struct GroupModels {
+  GroupRecord record;                // empty unless the result has its real usage
+  std::optional<GroupModel> proven;  // empty: the result has the reason
+  // Offsets cannot tell a short batch from messages that a filter skipped. If messages repeatedly passed faster than
+  // proven, `proven` takes them for skipped, and this model takes them for work of members that are that fast.
+  std::optional<GroupModel> with_batches;
+};
+
+// Fills in what `result` says of the group as it ran.
+GroupModels models_of(const GroupHistory& history, const Assumptions& assumptions, GroupResult& result);
 
 }  // namespace gantry::survey

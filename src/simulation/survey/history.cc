@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "survey/collections.h"
 #include "survey/offsets.h"
 #include "survey/waits.h"
 
@@ -29,6 +30,16 @@ Values lag_of(const TopicHistory& topic, const Grid& grid) {
   return lag;
 }
 
+Flow flow_in(const TopicHistory& recorded, const GroupHistory& history) {
+  const Grid& grid = history.grid;
+  Flow flow{messages_by_step(recorded.produced, grid), messages_by_step(recorded.committed, grid),
+            lag_of(recorded, grid)};
+  const Values collections = collections_by_step(flow.arrived, grid, history.cycle_max_s);
+  even_out_collections(flow.arrived, collections);
+  even_out_collections(flow.consumed, collections);
+  return flow;
+}
+
 // The steps in which the group read the topic. Exporters go on serving the offsets of a topic that a group has left.
 struct Span {
   std::size_t first = 0;
@@ -36,32 +47,35 @@ struct Span {
   bool is_left = false;
 };
 
-Span span_of(const Flow& topic, const Grid& grid) {
-  const std::size_t steps = topic.consumed.size();
+// A group has left a topic only if it went on to commit in another one. Otherwise it is stuck, and its messages wait.
+Span span_of(const Flow& topic, std::size_t group_commits_end, const Grid& grid) {
+  const std::size_t steps = topic.consumed.size(), own_end = commits_end(topic);
   Span span{steps, 0};
-  std::size_t commits_end = 0;
   for (std::size_t i = 0; i < steps; ++i) {
     if (std::isnan(topic.consumed[i])) continue;
     span.first = std::min(span.first, i);
     span.end = i + 1;
-    if (topic.consumed[i] > 0) commits_end = i + 1;
   }
-  const bool is_long = steps - commits_end > std::min(steps / 2, grid.steps_in(kLeftAfterSeconds));
-  span.is_left = is_long && sum_of(std::span(topic.arrived).subspan(commits_end)) > 0;
-  if (span.is_left) span.end = commits_end;
+  const std::size_t steps_min = own_end == 0 ? 0 : std::min(steps / 2, grid.steps_in(kLeftAfterSeconds));
+  span.is_left = group_commits_end > own_end + steps_min && sum_of(std::span(topic.arrived).subspan(own_end)) > 0;
+  if (span.is_left) span.end = own_end;
   return span;
 }
 
 // Returns the steps in which any topic was read. A step in which one of them is unknown gets no members.
 std::vector<bool> add_topics(const GroupHistory& history, GroupFlow& flow) {
-  std::vector<bool> is_read(flow.members.size());
+  std::map<std::string, Flow> topics;
+  std::size_t group_commits_end = 0;
   for (const auto& [name, recorded] : history.topics) {
     if (recorded.committed.empty() || recorded.produced.empty()) continue;
-    Flow topic{messages_by_step(recorded.produced, history.grid), messages_by_step(recorded.committed, history.grid),
-               lag_of(recorded, history.grid)};
-    const Span span = span_of(topic, history.grid);
+    topics[name] = flow_in(recorded, history);
+    group_commits_end = std::max(group_commits_end, commits_end(topics[name]));
+  }
+  std::vector<bool> is_read(flow.members.size());
+  for (auto& [name, topic] : topics) {
+    const Span span = span_of(topic, history.required_topics.contains(name) ? 0 : group_commits_end, history.grid);
     if (span.is_left) flow.left_topics.insert(name);
-    if (sum_of(topic.consumed) == 0) continue;
+    if (group_commits_end > 0 && commits_end(topic) == 0 && (span.is_left || sum_of(topic.arrived) == 0)) continue;
     for (std::size_t i = 0; i < is_read.size(); ++i) {
       if (i < span.first || i >= span.end) {
         topic.arrived[i] = topic.consumed[i] = topic.lag[i] = 0;
@@ -102,10 +116,8 @@ Result<void> check_balance(const GroupFlow& flow) {
               "more arrived than its commits and its lag show, as when some partitions have no commits");
 }
 
-void add_hot_partition(const HotPartition& recorded, const Flow& topic, GroupFlow& flow) {
-  const TopicHistory part{recorded.produced, recorded.committed};
-  Flow hot{messages_by_step(part.produced, flow.grid), messages_by_step(part.committed, flow.grid),
-           lag_of(part, flow.grid)};
+void add_hot_partition(const HotPartition& recorded, const GroupHistory& history, const Flow& topic, GroupFlow& flow) {
+  Flow hot = flow_in({recorded.produced, recorded.committed}, history);
   for (std::size_t i = 0; i < hot.lag.size(); ++i) {
     const auto within = [&](double own, double whole) {
       return std::isnan(own) ? whole * recorded.skew.hot_share : std::min(own, whole);
@@ -125,7 +137,7 @@ void keep_waiting_messages(const GroupHistory& history, GroupFlow& flow) {
   for (auto& [name, topic] : flow.topics) {
     const TopicHistory& recorded = history.topics.at(name);
     if (recorded.hot && sum_of(topic.arrived) >= kDominantTopicShare * sum_of(flow.total.arrived))
-      add_hot_partition(*recorded.hot, topic, flow);
+      add_hot_partition(*recorded.hot, history, topic, flow);
     const double commit_interval_s = leave_out_handled_lag(topic, history.is_kafka ? recorded.queues : 0, flow.grid);
     if (const double messages = sum_of(topic.arrived); messages > most_messages) {
       most_messages = messages;
@@ -137,10 +149,44 @@ void keep_waiting_messages(const GroupHistory& history, GroupFlow& flow) {
 
 }  // namespace
 
+std::size_t commits_end(const Flow& flow) {
+  std::size_t end = flow.consumed.size();
+  while (end > 0 && !(flow.consumed[end - 1] > 0)) --end;
+  return end;
+}
+
 double sum_of(std::span<const double> values) {
   double sum = 0;
   for (const double value : values) sum += std::isnan(value) ? 0 : value;
   return sum;
+}
+
+double quantile_of(Values values, double share) {
+  if (values.empty()) return 0;
+  const auto found = values.begin() + static_cast<std::ptrdiff_t>(share * static_cast<double>(values.size()));
+  std::ranges::nth_element(values, found);
+  return *found;
+}
+
+double median_of(Values values) { return quantile_of(std::move(values), 0.5); }
+
+GroupHistory history_since(GroupHistory history, std::int64_t start_ms) {
+  Grid& grid = history.grid;
+  const std::int64_t steps_before = (start_ms - grid.start_ms + grid.step_ms - 1) / grid.step_ms;
+  if (steps_before <= 0 || grid.points <= 2) return history;
+  const std::size_t dropped = std::min(static_cast<std::size_t>(steps_before), grid.points - 2);
+  const auto drop_start = [&](Values& values) {
+    values.erase(values.begin(), values.begin() + static_cast<std::ptrdiff_t>(std::min(dropped, values.size())));
+  };
+  grid = {grid.time_ms(dropped), grid.step_ms, grid.points - dropped};
+  drop_start(history.members);
+  for (auto& [name, topic] : history.topics) {
+    for (Values* values : {&topic.produced, &topic.committed, &topic.lag}) drop_start(*values);
+    if (!topic.hot) continue;
+    drop_start(topic.hot->produced);
+    drop_start(topic.hot->committed);
+  }
+  return history;
 }
 
 Result<GroupFlow> flow_of(const GroupHistory& history) {

@@ -36,9 +36,14 @@ struct GroupHistory {
   Grid grid{};
   Values members{};
   std::map<std::string, TopicHistory> topics{};
-  std::string failure{};  // why its queries failed
-  std::string skipped{};  // why it was not read
+  std::string failure{};    // why its queries failed
+  std::string skipped{};    // why it was not read
+  double cycle_max_s = 0;   // as in Exporter
+  Names required_topics{};  // A trigger names these, so their messages count even if the group no longer reads them.
 };
+
+// The part of the history from that time on. It has at least one step.
+GroupHistory history_since(GroupHistory history, std::int64_t start_ms);
 
 // One value for each step. A step that is not covered has 0.
 struct Flow {
@@ -46,6 +51,8 @@ struct Flow {
   Values consumed;
   Values lag;  // at the start of the step; in a GroupFlow, only the messages that still wait
 };
+
+std::size_t commits_end(const Flow& flow);  // the step after the last one with a commit; 0 without any
 
 struct GroupFlow {
   Grid grid;
@@ -64,5 +71,9 @@ Result<GroupFlow> flow_of(const GroupHistory& history);
 inline constexpr const char* kNeverMoved = "its committed offsets never moved";
 
 double sum_of(std::span<const double> values);  // without the unknown ones
+
+// These are 0 without values.
+double quantile_of(Values values, double share);
+double median_of(Values values);
 
 }  // namespace gantry::survey

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/shell_word.h"
+#include "survey/history.h"
 #include "survey/step.h"
 
 namespace gantry::survey {
@@ -50,14 +51,45 @@ std::map<std::string, std::int32_t> queues_by_topic(const Matrix& counts, const 
   return queues;
 }
 
+// The reasons why groups of the cluster are not read.
+using SkippedGroups = std::map<std::string, std::string>;
+
+// Brokers that serve their own series are joined by a few labels, in which two clusters can agree. Only a group's
+// coordinator serves its commits, so commits that disagree for most of the time are from several clusters.
+Result<Names> groups_in_several_clusters(const RunQuery& run, const Scope& scope, const Grid& coarse) {
+  if (!scope.exporter->is_in_brokers) return Names();
+  const auto disagreements = look_up(run, scope.disagreeing_commits(), coarse);
+  if (!disagreements) return std::unexpected(disagreements.error());
+  Names groups;
+  for (const auto& [labels, values] : *disagreements) {
+    if (std::ranges::count(values, 1) > std::ranges::count(values, 0))
+      groups.insert(label_of(labels, scope.group_label()));
+  }
+  return groups;
+}
+
+SkippedGroups skipped_groups(const Cluster& cluster, const Names& mixed_groups, const Selection& selection) {
+  SkippedGroups skipped;
+  for (const std::string& group : cluster.idle_groups) {
+    if (!selection.required_groups.contains(group)) skipped[group] = kNeverMoved;
+  }
+  for (const std::string& group : mixed_groups)
+    skipped[group] =
+        "several clusters have a group of this name; pass --cluster-label with a label that tells them apart";
+  return skipped;
+}
+
 // Groups with the same topics are neighbours, so that their batch reads those once.
-void add_batches(const Cluster& cluster, const Batch& empty, std::map<std::string, std::int32_t> queues, Plan& plan) {
+void add_batches(const Cluster& cluster, const Batch& empty, const SkippedGroups& skipped,
+                 std::map<std::string, std::int32_t> queues, Plan& plan) {
   std::multimap<Names, std::string> by_topics;
-  Batch batch = empty, idle = empty;
-  idle.is_idle = true;
+  std::map<std::string, Batch> unread;  // by reason
+  Batch batch = empty;
   for (const auto& [group, topics] : cluster.groups) {
-    if (cluster.idle_groups.contains(group)) {
-      idle.groups[group] = topics;
+    if (const auto reason = skipped.find(group); reason != skipped.end()) {
+      Batch& own = unread.try_emplace(reason->second, empty).first->second;
+      own.skipped = reason->second;
+      own.groups[group] = topics;
     } else {
       by_topics.emplace(topics, group);
     }
@@ -69,9 +101,8 @@ void add_batches(const Cluster& cluster, const Batch& empty, std::map<std::strin
     batch.groups[group] = topics;
     for (const std::string& topic : topics) batch.queues[topic] = queues[topic];
   }
-  for (Batch* last : {&batch, &idle}) {
-    if (!last->groups.empty()) plan.batches.push_back(std::move(*last));
-  }
+  if (!batch.groups.empty()) plan.batches.push_back(std::move(batch));
+  for (auto& [reason, own] : unread) plan.batches.push_back(std::move(own));
 }
 
 Scope scope_of(const Exporter& exporter, const Selection& selection) {
@@ -167,7 +198,12 @@ Result<Plan> plan_survey(const RunQuery& run, const Grid& range, const Selection
     if (!empty) return std::unexpected(empty.error());
     const auto queues = look_up(run, empty->scope.queues(), coarse);
     if (!queues) plan.warnings.push_back(fmt::format("{}: no queue counts: {}", cluster.name, queues.error().message));
-    add_batches(cluster, *empty, queues_by_topic(queues.value_or(Matrix()), *cluster.exporter), plan);
+    const auto mixed = groups_in_several_clusters(run, empty->scope, coarse);
+    if (!mixed) return std::unexpected(mixed.error());
+    if (!mixed->empty())
+      plan.warnings.push_back(cluster.name + " has the series of several clusters; pass --cluster-label");
+    add_batches(cluster, *empty, skipped_groups(cluster, *mixed, selection),
+                queues_by_topic(queues.value_or(Matrix()), *cluster.exporter), plan);
   }
   return plan;
 }

@@ -9,6 +9,7 @@ struct Selection {
   std::string selector;  // PromQL matchers, without braces
   std::string cluster_label{};
   bool is_step_chosen = false;
+  Names required_groups{};  // They are read even if their offsets never moved.
 };
 
 // Groups of one cluster that are read together.
@@ -19,7 +20,7 @@ struct Batch {
   Matchers identity{};                           // as in Cluster
   std::map<std::string, Names> groups{};         // with their topics
   std::map<std::string, std::int32_t> queues{};  // by topic; 0: unknown
-  bool is_idle = false;                          // Their offsets never moved, so they need no queries.
+  std::string skipped{};                         // if not empty, why these groups get no queries
 
   std::size_t pairs() const;       // of a group and a topic
   std::size_t all_queues() const;  // of all pairs

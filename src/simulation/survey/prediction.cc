@@ -12,8 +12,11 @@ namespace {
 
 constexpr double kSavingShareMin = 0.01;
 constexpr double kDefaultReplicasMax = 100;  // as in `gantry init`
-constexpr double kSpareFactor = 1.05;        // Members that never fell behind were not busy all the time.
-constexpr double kSpeedMin = 0.001;          // The simulator divides by the capacity.
+// Members that never fell behind were not busy all the time, so they are this much faster than proven.
+constexpr double kSpareFactorMin = 1.05, kSpareFactorMax = 1.25;
+constexpr double kBatchHeightFactor = 3;  // times the median load
+constexpr double kBatchMessagesShare = 0.1;
+constexpr double kSpeedMin = 0.001;  // The simulator divides by the capacity.
 constexpr double kCommitSecondsMin = 5;
 constexpr double kCommitShareMax =
     0.75;  // of the target. `gantry init` advises half, but this interval is an estimate.
@@ -26,7 +29,7 @@ std::int64_t commit_seconds(const GroupModel& model) {
 // What `gantry init` writes for a group whose capacity it could not measure.
 simulator::Policy delay_target(const GroupResult& group, const GroupModel& model, double target_s) {
   const auto threshold =
-      static_cast<double>(scaling::lag_threshold_for(target_s, group.rate.per_member, /*is_capacity=*/false).messages);
+      static_cast<double>(scaling::lag_threshold_for(target_s, model.rate.per_member, /*is_capacity=*/false).messages);
   double replicas_max = kDefaultReplicasMax;
   for (const double members : model.members) replicas_max = std::fmax(replicas_max, members);
   simulator::Policy policy;
@@ -42,15 +45,17 @@ simulator::Policy delay_target(const GroupResult& group, const GroupModel& model
 
 class Predictor {
  public:
-  Predictor(const GroupModel& model, const Assumptions& assumptions, simulator::Policy policy, GroupResult& result)
+  // `prediction` has the recorded figures, and gets the predicted ones.
+  Predictor(const GroupModel& model, const Assumptions& assumptions, simulator::Policy policy, Prediction& prediction)
       : model_(model),
         assumptions_(assumptions),
         policy_(std::move(policy)),
-        result_(result),
+        result_(prediction.result),
+        sizes_(prediction.sizes),
         members_per_replica_(policy_.triggers.front().delay.consumers_per_replica) {
-    sizes_.real = model.members;
+    result_.rate = model.rate;
+    result_.is_lower_bound = !model.rate.is_measured;
     for (std::size_t i = 0; i < sizes_.real.size(); ++i) {
-      sizes_.real[i] = std::ceil(sizes_.real[i] / members_per_replica_);
       if (!std::isnan(sizes_.real[i])) covered_.push_back(i);
     }
     describe_workload();
@@ -58,7 +63,7 @@ class Predictor {
 
   // If the rate is only a lower bound, the history cannot show that the group needs more than it has. Without
   // `has_own_limits`, the policy's limits are only the survey's assumption.
-  Sizes run(bool has_own_limits) {
+  void run(bool has_own_limits) {
     const Simulated simulated = simulate();
     sizes_.predicted = has_own_limits ? within_limits(sizes_.real, policy_.spec) : sizes_.real;
     result_.predicted = result_.real;
@@ -71,9 +76,12 @@ class Predictor {
       doubt_late_share();
     } else if (result_.misses_target()) {
       doubt_late_share();
+    } else if (model_.counts_batches) {
+      // Faster members than proven would be scaled in, and then meet the batches like this.
+      count_late(simulated);
     }
+    doubt_batches(simulated);
     result_.set_sizes(sizes_);
-    return std::move(sizes_);
   }
 
  private:
@@ -145,7 +153,9 @@ class Predictor {
     if (result_.may_be_late) {
       // At a lower bound, the peak takes all the members' time, so even the backlog of one rebalance would last for
       // hours. The saving stays that of the proven rate.
-      workload_.capacity *= kSpareFactor;
+      const double peak_share =
+          std::ranges::max(covered_load().rates) / workload_.capacity / useful_replicas(policy_, workload_);
+      workload_.capacity *= std::clamp(kSpareFactorMax * peak_share, kSpareFactorMin, kSpareFactorMax);
       count_late(simulate());
     }
     // To call a healthy group late, the share must exceed the error that the replay allows.
@@ -164,35 +174,102 @@ class Predictor {
     result_.may_be_late = true;
   }
 
+  bool comes_in_batches() const {
+    const Values rates = covered_load().rates;
+    const double usual_max = kBatchHeightFactor * median_of(rates);
+    double in_batches = 0;
+    for (const double rate : rates) in_batches += rate > usual_max ? rate : 0;
+    return in_batches > kBatchMessagesShare * sum_of(rates);
+  }
+
+  // A batch's late share depends on the second in which it starts, and on its height, which a step blurs.
+  void doubt_batches(const Simulated& simulated) {
+    if (!result_.meets_target() || !comes_in_batches()) return;
+    if (result_.predicted->late_share > kLateShareMax / 2) {
+      result_.notes.emplace_back("Its batches would meet the target, but too narrowly to be sure.");
+    } else if (step_s() > assumptions_.target_s() && simulated.late_share_of_shortest_bursts > kReplayErrorMax) {
+      result_.notes.emplace_back("Its samples are too far apart to show its batches, which might miss the target.");
+    } else {
+      return;
+    }
+    result_.may_be_late = true;
+  }
+
   const GroupModel& model_;
   const Assumptions& assumptions_;
   simulator::Policy policy_;
   GroupResult& result_;
+  Sizes& sizes_;
   double members_per_replica_;
   simulator::Workload workload_;
   double load_factor_ = 1;
   std::vector<std::size_t> covered_;  // steps
-  Sizes sizes_;
 };
 
-Prediction predict_under(const GroupHistory& history, const Assumptions& assumptions, const simulator::Policy* policy) {
-  Prediction prediction;
+// Sets the recorded figures, in replicas of that many members, and returns the models for a prediction.
+GroupModels record_into(Prediction& prediction, const GroupHistory& history, const Assumptions& assumptions,
+                        double members_per_replica) {
   GroupResult& result = prediction.result;
   result.cluster = history.cluster;
   result.group = history.group;
   result.is_kafka = history.is_kafka;
   result.grid = history.grid;
+  result.target_s = assumptions.target_s();
   for (const auto& [name, topic] : history.topics) result.topics.insert(name);
   result.reason = history.failure + history.skipped;
-  if (!result.reason.empty()) return prediction;
-  const auto model = model_of(history, assumptions, result);
-  if (!model) {
-    result.reason = model.error().message;
-    return prediction;
+  if (!result.reason.empty()) return {};
+  GroupModels models = models_of(history, assumptions, result);
+  if (!result.real) return {};
+  prediction.history_notes = std::move(models.record.notes);
+  if (!models.proven) result.notes = prediction.history_notes;
+  prediction.sizes = {std::move(models.record.members), {}, std::move(models.record.late)};
+  for (double& size : prediction.sizes.real) size = std::ceil(size / members_per_replica);
+  result.set_sizes(prediction.sizes);
+  return models;
+}
+
+// The history cannot tell which of the two models is right, so the higher cost counts. The batches decide
+// whether it would be late, unless that is certain without them.
+void add_risk_of_batches(const Prediction& with_batches, Prediction& prediction) {
+  const GroupResult& other = with_batches.result;
+  GroupResult& result = prediction.result;
+  if (other.saved_hours() < result.saved_hours()) {
+    prediction.sizes.predicted = with_batches.sizes.predicted;
+    result.set_sizes(prediction.sizes);
   }
-  simulator::Policy chosen = policy != nullptr ? *policy : delay_target(result, *model, assumptions.target_s());
-  prediction.sizes = Predictor(*model, assumptions, std::move(chosen), result).run(policy != nullptr);
+  if (result.misses_target()) return;
+  result.predicted->late_share = other.predicted->late_share;
+  if (other.meets_target()) {
+    result.notes = other.notes;
+  } else if (!result.may_be_late) {
+    result.notes.emplace_back(
+        "Its short batches might miss the target, unless a filter skips them. Observe mode can tell.");
+  }
+  result.may_be_late = !other.meets_target();
+}
+
+Prediction predict_under(const GroupHistory& history, const Assumptions& assumptions, const simulator::Policy* policy) {
+  Prediction recorded;
+  const GroupModels models = record_into(recorded, history, assumptions,
+                                         policy != nullptr ? policy->triggers.front().delay.consumers_per_replica : 1);
+  if (!models.proven) return recorded;
+  const auto predict_with = [&](const GroupModel& model) {
+    Prediction prediction = recorded;
+    simulator::Policy chosen =
+        policy != nullptr ? *policy : delay_target(recorded.result, model, assumptions.target_s());
+    Predictor(model, assumptions, std::move(chosen), prediction).run(policy != nullptr);
+    return prediction;
+  };
+  Prediction prediction = predict_with(*models.proven);
+  if (models.with_batches) add_risk_of_batches(predict_with(*models.with_batches), prediction);
   return prediction;
+}
+
+Assumptions with_times_of(const simulator::Policy& policy, Assumptions assumptions) {
+  const scaling::DelayOptions& delay = policy.triggers.front().delay;
+  if (delay.target_s) assumptions.target_delay_ms = std::llround(*delay.target_s * 1'000);
+  if (delay.startup_s) assumptions.startup_ms = std::llround(*delay.startup_s * 1'000);
+  return assumptions;
 }
 
 }  // namespace
@@ -202,10 +279,14 @@ GroupResult predict(const GroupHistory& history, const Assumptions& assumptions)
 }
 
 Prediction predict_pods(const GroupHistory& history, Assumptions assumptions, const simulator::Policy& policy) {
-  const scaling::DelayOptions& delay = policy.triggers.front().delay;
-  if (delay.target_s) assumptions.target_delay_ms = std::llround(*delay.target_s * 1'000);
-  if (delay.startup_s) assumptions.startup_ms = std::llround(*delay.startup_s * 1'000);
-  return predict_under(history, assumptions, &policy);
+  return predict_under(history, with_times_of(policy, assumptions), &policy);
+}
+
+Prediction recorded_pods(const GroupHistory& history, Assumptions assumptions, const simulator::Policy& policy) {
+  Prediction recorded;
+  record_into(recorded, history, with_times_of(policy, assumptions),
+              policy.triggers.front().delay.consumers_per_replica);
+  return recorded;
 }
 
 Values within_limits(Values sizes, const scaling::ScaledObjectSpec& spec) {

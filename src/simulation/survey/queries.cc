@@ -62,7 +62,10 @@ std::string series(const Scope& scope, std::string_view metric, std::vector<std:
   if (metric == exporter.produced && !exporter.produced_matcher.empty())
     matchers.emplace_back(exporter.produced_matcher);
   if (!selector.empty()) matchers.push_back(std::move(selector));
-  return fmt::format("{}{{{}}}", metric, fmt::join(matchers, ","));
+  if (is_plain_label(metric)) return fmt::format("{}{{{}}}", metric, fmt::join(matchers, ","));
+  // Unlike a quoted name, this form is also valid in Prometheus 2.
+  matchers.insert(matchers.begin(), fmt::format("__name__={:?}", metric));
+  return fmt::format("{{{}}}", fmt::join(matchers, ","));
 }
 
 std::string of_groups(const Scope& scope, std::string_view metric, const Names& groups) {
@@ -187,6 +190,14 @@ std::string Scope::committed_by_source() const {
 
 std::string Scope::produced_by_source(const Names& topics) const {
   return sum_by_source(*this, recent(end_offsets(*this, topics)));
+}
+
+std::string Scope::disagreeing_commits() const {
+  // Replicas of a Prometheus read one offset at different moments, so a series must be far behind another.
+  return fmt::format(
+      "max by ({0}) (min by ({1}, {2}) (max_over_time({3}[5m])) < bool max by ({1}, {2}) (max_over_time({3}[5m] offset "
+      "15m)))",
+      group_label(), group_and_topic(*this), exporter->part_label, series(*this, exporter->committed, {}));
 }
 
 std::string Scope::hourly_samples() const { return most_in_whole_hour(*this, "count_over_time"); }

@@ -68,6 +68,8 @@ struct Scope {
   // These keep the labels that tell exporters apart.
   std::string committed_by_source() const;
   std::string produced_by_source(const Names& topics) const;
+  // By group: 1 while two series of one partition's commit disagree, and otherwise 0.
+  std::string disagreeing_commits() const;
   // One series each, for the hour before each point: the most samples of an end offset, and the most changes.
   std::string hourly_samples() const;
   std::string hourly_changes() const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "survey/collections.h"
 #include "survey/offsets.h"
 
 namespace gantry::survey {
@@ -91,6 +92,7 @@ Result<void> read_hot_partition(const RunQuery& run, Batch batch, const Names& g
 
 GroupHistory empty_history(const Batch& batch, const std::string& group) {
   GroupHistory history{batch.cluster, group, batch.scope.exporter->is_kafka, batch.grid};
+  history.cycle_max_s = batch.scope.exporter->cycle_max_s;
   for (const std::string& topic : batch.groups.at(group)) history.topics.try_emplace(topic);
   return history;
 }
@@ -148,7 +150,7 @@ std::vector<GroupHistory> unread(const Batch& batch, std::string GroupHistory::*
 }  // namespace
 
 std::vector<GroupHistory> read_batch(const RunQuery& run, const Batch& batch) {
-  if (batch.is_idle) return unread(batch, &GroupHistory::skipped, kNeverMoved);
+  if (!batch.skipped.empty()) return unread(batch, &GroupHistory::skipped, batch.skipped);
   // Such a group is alone in its batch.
   if (batch.pairs() > kGroupTopicsMax)
     return unread(batch, &GroupHistory::skipped, fmt::format("it has more than {} topics", kGroupTopicsMax));
@@ -173,6 +175,7 @@ Result<timeseries::Series> read_arrivals(const RunQuery& run, const Batch& clust
   for (const std::string& topic : topics) {
     Values messages = messages_by_step(values_of(*offsets, labels_of(cluster.scope, topic)), grid);
     messages.resize(all.size(), std::nan(""));
+    even_out_collections(messages, collections_by_step(messages, grid, cluster.scope.exporter->cycle_max_s));
     std::ranges::transform(all, messages, all.begin(), std::plus<>());
   }
   timeseries::Series load;

@@ -34,7 +34,7 @@ std::int64_t step_for(std::int64_t step_ms, const HourlyCounts& counts) {
   std::int64_t seconds = interval_s(counts.samples);
   const std::int64_t collection_s = interval_s(counts.changes);
   if (collection_s >= kCollectionSecondsMin && collection_s <= kCollectionSecondsMax)
-    seconds = std::max(seconds, collection_s);
+    seconds = seconds == 0 ? collection_s : (collection_s + seconds - 1) / seconds * seconds;
   const std::int64_t interval_ms = seconds * 1'000;
   if (step_ms >= kAliasingFactor * interval_ms) return step_ms;
   return (step_ms + interval_ms - 1) / interval_ms * interval_ms;

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/json/array.hpp>
-#include <cctype>
 #include <cmath>
 #include <tuple>
 
@@ -12,6 +11,7 @@
 #include "base/list_text.h"
 #include "base/shell_word.h"
 #include "base/words.h"
+#include "survey/applied.h"
 #include "survey/thinning.h"
 
 namespace gantry::survey {
@@ -45,22 +45,22 @@ std::int64_t longest_step_ms(const Survey& survey) {
 
 // One line for each distinct text, with the rows that it applies to.
 template <class TextsOf>
-std::vector<std::string> lines_by_text(const Survey& survey, TextsOf texts_of) {
+std::vector<std::string> lines_by_text(const Survey& survey, std::size_t names_max, TextsOf texts_of) {
   const std::vector<Row> rows = rows_of(survey);
   const bool has_one_place = std::ranges::all_of(rows, [&](const Row& row) { return row.place == rows[0].place; });
   std::map<std::string, std::vector<std::string>> names_by_text;
   for (const Row& row : rows) {
-    for (const std::string& text : texts_of(*row.estimate))
+    for (const std::string& text : texts_of(row))
       names_by_text[text].push_back(has_one_place ? row.name : row.place + "/" + row.name);
   }
   std::vector<std::string> lines;
   lines.reserve(names_by_text.size());
   for (const auto& [text, names] : names_by_text)
-    lines.push_back(fmt::format("{}: {}", list_text(names, kListedNamesMax), text));
+    lines.push_back(fmt::format("{}: {}", list_text(names, names_max), text));
   return lines;
 }
 
-void add_section(const char* heading, const std::vector<std::string>& items, std::vector<std::string>& lines) {
+void add_section(const std::string& heading, const std::vector<std::string>& items, std::vector<std::string>& lines) {
   if (!items.empty()) lines.insert(lines.end(), {"", heading});
   for (const std::string& item : items) lines.push_back("  " + item);
 }
@@ -68,7 +68,8 @@ void add_section(const char* heading, const std::vector<std::string>& items, std
 std::string total_sentence(const Survey& survey, const Total& total) {
   const Terms terms = terms_of(survey);
   const std::string target = ms_text(survey.assumptions.target_delay_ms), rows = plural(total.rows, terms.subject);
-  const std::string policy = survey.workloads.empty() ? "A delay target of " + target : "These ScaledObjects";
+  const char* objects = applied_among(survey.workloads).empty() ? "These ScaledObjects" : "The other ScaledObjects";
+  const std::string policy = survey.workloads.empty() ? "A delay target of " + target : objects;
   const double saved = total.saved_hours();
   if (saved == 0) return fmt::format("{} would have made no proven difference in {}.", policy, rows);
   if (saved < 0) {
@@ -82,8 +83,6 @@ std::string total_sentence(const Survey& survey, const Total& total) {
                      saved_cores > 0 ? fmt::format(", or {} core-hours,", hours_text(saved_cores)) : "", rows);
 }
 
-json::value number_or_null(bool is_known, double value) { return is_known ? json::value(value) : json::value(); }
-
 // `unit` is "replica" or "pod".
 void add_estimate(const Estimate& estimate, const std::string& unit, json::object& object) {
   const bool has_real = estimate.real.has_value(), has_prediction = estimate.predicted.has_value();
@@ -96,6 +95,7 @@ void add_estimate(const Estimate& estimate, const std::string& unit, json::objec
   object["late_share"] = number_or_null(has_real, real.late_share);
   object["predicted_late_share"] = number_or_null(has_prediction && !estimate.may_be_late, predicted.late_share);
   object["in_total"] = estimate.meets_target();
+  object["stuck"] = estimate.is_stuck;
   object["reason"] = has_prediction ? json::value() : json::value(estimate.reason);
   object["notes"] = json::array(estimate.notes.begin(), estimate.notes.end());
 }
@@ -124,18 +124,55 @@ json::object workload_json(const WorkloadResult& workload) {
        {std::pair{"core_hours", workload.real}, {"predicted_core_hours", workload.predicted}})
     object[key] =
         number_or_null(usage && workload.cores, usage ? usage->replica_hours * workload.cores.value_or(0) : 0);
+  object["target_delay_s"] = number_or_null(workload.real.has_value(), workload.target_s);
+  object["pinned"] = workload.is_pinned;
+  object["applied"] = real_json(workload);
   return object;
+}
+
+std::vector<std::string> prediction_basis(const Survey& survey) {
+  const Assumptions& assumed = survey.assumptions;
+  const bool has_pods = !survey.workloads.empty();
+  return {
+      has_pods ? "A workload's pods are its largest group's members, divided by the trigger's consumersPerReplica. "
+                 "Pods may have other work."
+               : "A member of a group is not a pod, which can hold several and may have other work. For pod-hours, "
+                 "pass your ScaledObjects with -f.",
+      "Each group is simulated on its recorded arrivals, at the rate for each member that its history proves.",
+      "A group has a prediction only if a replay at that rate reproduces its recorded waits.",
+      "\"At least\" marks a group without a recorded backlog. Its members may be much faster; observe mode can tell.",
+      "\"None proven\" does not promise an equal cost: for short, frequent batches, a delay target can cost more.",
+      fmt::format("A message is late after {}{}, and a target allows that for 1 %. Bursts shorter than {} count as "
+                  "longer and lower ones, which can hide cost and late messages.",
+                  has_pods ? "its trigger's target, or else " : "", ms_text(assumed.target_delay_ms),
+                  ms_text(shortest_burst_ms(longest_step_ms(survey)))),
+      fmt::format("Assumed: a {} starts in {}, and a rebalance pauses the group for {}.{}", terms_of(survey).replica,
+                  ms_text(assumed.startup_ms), ms_text(assumed.rebalance_pause_ms),
+                  has_pods ? "" : " One member always runs."),
+  };
+}
+
+// Within a verdict, the worst miss, the largest extra cost or the largest saving comes first.
+std::pair<Verdict, double> real_rank(const WorkloadResult& applied) {
+  const Verdict verdict = verdict_of(applied);
+  if (verdict == Verdict::missed_target) return {verdict, -applied.real->late_share};
+  return {verdict, verdict == Verdict::cost_more ? applied.real_saved_hours() : -applied.real_saved_hours()};
 }
 
 }  // namespace
 
 void rank(Survey& survey) {
   const auto key = [](const Estimate& one, std::string_view place, std::string_view name) {
-    return std::tuple(!one.predicted, -one.saved_hours(), place, name);
+    return std::tuple(!one.predicted, !one.real, -one.saved_hours(), place, name);
   };
   std::ranges::sort(survey.groups, {}, [&](const GroupResult& one) { return key(one, one.cluster, one.group); });
   std::ranges::sort(survey.workloads, {},
                     [&](const WorkloadResult& one) { return key(one, one.namespace_name, one.name); });
+  const auto others = std::ranges::stable_partition(survey.workloads,
+                                                    [](const WorkloadResult& one) { return one.creation.has_value(); });
+  std::ranges::sort(survey.workloads.begin(), others.begin(), {}, [](const WorkloadResult& one) {
+    return std::tuple(real_rank(one), std::string_view(one.namespace_name), std::string_view(one.name));
+  });
 }
 
 Terms terms_of(const Survey& survey) {
@@ -148,49 +185,43 @@ std::vector<Row> rows_of(const Survey& survey) {
   rows.reserve(survey.groups.size() + survey.workloads.size());
   for (const GroupResult& group : survey.groups) {
     rows.push_back({&group, group.group, group.cluster, init_command(group, survey.assumptions), group.rate.per_member,
-                    rate_text(group.rate)});
+                    group.predicted ? rate_text(group.rate) : "-"});
   }
   for (const WorkloadResult& workload : survey.workloads) {
     const double cores = workload.saved_hours() * workload.cores.value_or(0);
     rows.push_back({&workload, workload.name, workload.namespace_name,
                     "Groups: " + list_text(workload.groups, kListedNamesMax), cores,
-                    workload.cores ? hours_text(cores) : "-"});
+                    workload.cores && workload.predicted ? hours_text(cores) : "-", workload.cores,
+                    workload.creation ? &workload : nullptr});
   }
   return rows;
 }
 
-Total total_of(const Survey& survey) {
+std::vector<Row> predicted_rows(const Survey& survey) {
+  std::vector<Row> rows = rows_of(survey);
+  std::erase_if(rows, [](const Row& row) { return row.applied != nullptr; });
+  return rows;
+}
+
+Total total_of(const std::vector<Row>& rows) {
   Total total;
-  for (const Row& row : rows_of(survey)) {
+  double core_hours = 0;
+  bool all_have_cores = true;
+  for (const Row& row : rows) {
     const Estimate& estimate = *row.estimate;
     total.missing_target += estimate.misses_target() ? 1 : 0;
-    total.maybe_late += estimate.may_be_late ? 1 : 0;
+    total.maybe_late += estimate.might_miss_target() ? 1 : 0;
     if (!estimate.meets_target()) continue;
     ++total.rows;
     total.replica_hours += estimate.real->replica_hours;
     total.predicted_replica_hours += estimate.predicted->replica_hours;
     total.is_lower_bound |= estimate.is_lower_bound;
+    all_have_cores &= row.cores.has_value();
+    core_hours += estimate.real->replica_hours * row.cores.value_or(0);
+    total.predicted_core_hours += estimate.predicted->replica_hours * row.cores.value_or(0);
   }
-  for (const WorkloadResult& workload : survey.workloads) {
-    if (!workload.meets_target()) continue;
-    if (!workload.cores) {
-      total.core_hours.reset();
-      break;
-    }
-    total.core_hours = total.core_hours.value_or(0) + workload.real->replica_hours * *workload.cores;
-    total.predicted_core_hours += workload.predicted->replica_hours * *workload.cores;
-  }
+  if (total.rows > 0 && all_have_cores) total.core_hours = core_hours;
   return total;
-}
-
-std::string hours_text(double hours) {
-  return std::abs(hours) < 10 ? fmt::format("{:.1f}", hours) : grouped(std::llround(hours));
-}
-
-std::string in_capitals(std::string_view text) {
-  std::string capitals(text);
-  for (char& c : capitals) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return capitals;
 }
 
 std::string subject_text(const Survey& survey) {
@@ -198,8 +229,9 @@ std::string subject_text(const Survey& survey) {
 }
 
 std::string headline(const Survey& survey) {
-  const Total total = total_of(survey);
-  const std::string_view subject = terms_of(survey).subject;
+  const Total total = total_of(predicted_rows(survey));
+  const std::string subject =
+      fmt::format("{}{}", applied_among(survey.workloads).empty() ? "" : "other ", terms_of(survey).subject);
   if (total.rows + total.missing_target + total.maybe_late == 0)
     return fmt::format("The history supports no prediction for any {}.", subject);
   std::vector<std::string> others;
@@ -219,36 +251,36 @@ std::string period_text(const Grid& grid) {
 }
 
 std::vector<std::string> basis_sentences(const Survey& survey) {
-  const Assumptions& assumed = survey.assumptions;
-  const bool has_pods = !survey.workloads.empty();
-  return {
-      has_pods ? "A workload's pods are its largest group's members, divided by the trigger's consumersPerReplica. "
-                 "Pods may have other work."
-               : "A member of a group is not a pod, which can hold several and may have other work. For pod-hours, "
-                 "pass your ScaledObjects with -f.",
-      "Each group is simulated on its recorded arrivals, at the rate for each member that its history proves.",
-      "A group has a figure only if a replay at that rate reproduces its recorded waits.",
-      "\"At least\" marks a group without a recorded backlog. Its members may be much faster; observe mode can tell.",
-      "\"None proven\" does not promise an equal cost: for short, frequent batches, a delay target can cost more.",
-      fmt::format("A message is late after {}{}, and a target allows that for 1 %. Bursts shorter than {} count as "
-                  "longer and lower ones, which can hide cost and late messages.",
-                  has_pods ? "its trigger's target, or else " : "", ms_text(assumed.target_delay_ms),
-                  ms_text(longest_step_ms(survey) / kBurstShortening)),
-      fmt::format("Assumed: a {} starts in {}, and a rebalance pauses the group for {}.{}", terms_of(survey).replica,
-                  ms_text(assumed.startup_ms), ms_text(assumed.rebalance_pause_ms),
-                  has_pods ? "" : " One member always runs."),
-  };
+  if (applied_among(survey.workloads).empty()) return prediction_basis(survey);
+  std::vector<std::string> sentences = real_basis_sentences();
+  if (predicted_rows(survey).empty()) {
+    sentences.push_back(
+        fmt::format("A trigger without a delay target is measured against {}. Waits between two samples, which are {} "
+                    "apart, are not seen.",
+                    ms_text(survey.assumptions.target_delay_ms), ms_text(longest_step_ms(survey))));
+    sentences.push_back(
+        fmt::format("The predicted pod-hours are a simulation on the same arrivals, in which a pod starts in {}. They "
+                    "change no other figure.",
+                    ms_text(survey.assumptions.startup_ms)));
+  } else {
+    sentences.append_range(prediction_basis(survey));
+  }
+  return sentences;
 }
 
 std::string saving_text(const Estimate& estimate) {
+  constexpr double kPinnedShareMax = 0.01;
+  if (!estimate.predicted) return "-";
   const double share = estimate.saving_share();
-  if (share < 0) return percent_text(-share) + " more";
-  if (!estimate.is_lower_bound) return percent_text(share);
+  if (estimate.is_pinned && std::abs(share) <= kPinnedShareMax) return "pinned";
+  if (share < 0 || !estimate.is_lower_bound) return share_saved_text(share);
   return share == 0 ? "none proven" : "at least " + percent_text(share);
 }
 
 std::string predicted_late_text(const Estimate& estimate) {
-  return estimate.may_be_late ? "unknown" : percent_text(estimate.predicted->late_share);
+  if (estimate.is_stuck) return "stuck";
+  if (estimate.might_miss_target()) return "unknown";
+  return estimate.predicted ? percent_text(estimate.predicted->late_share) : "-";
 }
 
 std::vector<std::vector<std::string>> survey_rows(const Survey& survey) {
@@ -256,18 +288,26 @@ std::vector<std::vector<std::string>> survey_rows(const Survey& survey) {
   std::vector<std::vector<std::string>> table{{in_capitals(terms.place), in_capitals(terms.subject),
                                                in_capitals(terms.replica) + "-HOURS", "PREDICTED", "SAVING", "LATE",
                                                "PREDICTED LATE", in_capitals(terms.extra)}};
-  for (const Row& row : rows_of(survey)) {
+  for (const Row& row : predicted_rows(survey)) {
     const Estimate& one = *row.estimate;
-    if (!one.predicted) continue;
-    table.push_back({row.place, row.name, hours_text(one.real->replica_hours), hours_text(one.predicted->replica_hours),
-                     saving_text(one), percent_text(one.real->late_share), predicted_late_text(one), row.extra_text});
+    if (!one.real) continue;
+    table.push_back({row.place, row.name, hours_text(one.real->replica_hours),
+                     one.predicted ? hours_text(one.predicted->replica_hours) : "-", saving_text(one),
+                     percent_text(one.real->late_share), predicted_late_text(one), row.extra_text});
   }
   return table;
 }
 
-std::vector<std::string> reason_lines(const Survey& survey) {
-  return lines_by_text(
-      survey, [](const Estimate& one) { return one.predicted ? std::vector<std::string>() : std::vector{one.reason}; });
+std::vector<std::pair<std::string, std::vector<std::string>>> reason_sections(const Survey& survey,
+                                                                              std::size_t names_max) {
+  const auto lines = [&](bool lacks_result) {
+    return lines_by_text(survey, names_max, [&](const Row& row) {
+      const bool is_listed =
+          !row.estimate->predicted && lacks_result == (row.applied != nullptr && !row.estimate->real);
+      return is_listed ? std::vector{row.estimate->reason} : std::vector<std::string>();
+    });
+  };
+  return {{"No result", lines(true)}, {"No prediction", lines(false)}};
 }
 
 std::vector<std::string> closing_lines(const Survey& survey) {
@@ -275,16 +315,19 @@ std::vector<std::string> closing_lines(const Survey& survey) {
   for (const GroupResult& group : survey.groups) {
     if (group.saved_hours() != 0) commands.push_back(init_command(group, survey.assumptions));
   }
-  const auto notes_of = [](const Estimate& one) { return one.predicted ? one.notes : std::vector<std::string>(); };
-  add_section("No prediction:", reason_lines(survey), lines);
-  add_section("Notes:", lines_by_text(survey, notes_of), lines);
+  const auto notes_of = [](const Row& row) {
+    return row.estimate->real ? row.estimate->notes : std::vector<std::string>();
+  };
+  for (const auto& [heading, reasons] : reason_sections(survey, kListedNamesMax))
+    add_section(heading + ":", reasons, lines);
+  add_section("Notes:", lines_by_text(survey, kListedNamesMax, notes_of), lines);
   add_section("What this rests on:", basis_sentences(survey), lines);
   add_section("Next, with your HOST and NAME, in the order of the table:", commands, lines);
   return lines;
 }
 
 json::object survey_json(const Survey& survey) {
-  const Total total = total_of(survey);
+  const Total total = total_of(rows_of(survey));
   const auto seconds = [](std::int64_t ms) { return static_cast<double>(ms) / 1'000; };
   const bool has_pods = !survey.workloads.empty();
   const std::string hours = has_pods ? "pod_hours" : "replica_hours";
@@ -300,6 +343,7 @@ json::object survey_json(const Survey& survey) {
   if (has_pods) {
     object["core_hours"] = number_or_null(total.core_hours.has_value(), total.core_hours.value_or(0));
     object["predicted_core_hours"] = number_or_null(total.core_hours.has_value(), total.predicted_core_hours);
+    object["applied"] = real_total_json(applied_among(survey.workloads));
   }
   object["warnings"] = json::array(survey.warnings.begin(), survey.warnings.end());
   json::array rows;

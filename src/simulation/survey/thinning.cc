@@ -12,7 +12,7 @@ namespace {
 constexpr double kUnthinnedSecondsMax = 2 * 86'400;
 constexpr double kStretchSeconds = 600;  // twice the HPA's scale-down window
 constexpr std::size_t kStretchesPerStandInMax = 5;
-constexpr double kBurstFactor = 1.25;  // times the surrounding rate
+constexpr double kBurstFactor = 1.75;  // times the surrounding rate, at the height of the shortest burst
 constexpr double kAlikeShare = 0.15;
 constexpr double kAlikeReplicas = 0.2;  // A difference of less work than this never matters.
 
@@ -92,6 +92,8 @@ struct TimedLoad {
 };
 
 TimedLoad timed(const Load& load, const Grid& grid, bool shortens_bursts) {
+  const std::int64_t burst_ms = shortest_burst_ms(grid.step_ms);
+  const double shortening = static_cast<double>(grid.step_ms) / static_cast<double>(burst_ms);
   TimedLoad result;
   for (std::size_t step = 0; step < load.rates.size(); ++step) {
     const auto add = [&](std::int64_t after_ms, double rate) {
@@ -99,9 +101,10 @@ TimedLoad timed(const Load& load, const Grid& grid, bool shortens_bursts) {
       result.speeds.push_back(load.speeds[step]);
     };
     const double rate = load.rates[step], usual = shortens_bursts ? surrounding_rate(load.rates, step) : rate;
-    if (rate > kBurstFactor * usual) {
-      add(0, usual + kBurstShortening * (rate - usual));
-      add(grid.step_ms / kBurstShortening, usual);
+    const double height = usual + shortening * (rate - usual);
+    if (height > kBurstFactor * usual) {
+      add(0, height);
+      add(burst_ms, usual);
     } else {
       add(0, rate);
     }
@@ -113,7 +116,8 @@ TimedLoad timed(const Load& load, const Grid& grid, bool shortens_bursts) {
 // A history cannot show whether a burst filled its step. A shorter one can make the scaler keep more replicas in
 // reserve, so the outcome that costs more counts.
 simulator::Outcome costlier_outcome(const simulator::Policy& policy, const simulator::Workload& workload,
-                                    const Load& load, const Grid& grid, double target_ms) {
+                                    const Load& load, const Grid& grid, double target_ms,
+                                    double& late_share_of_shortest_bursts) {
   const auto simulate = [&](const TimedLoad& one) {
     return simulator::simulate(policy, one.rates, workload, {.target_ms = target_ms, .speeds = one.speeds});
   };
@@ -121,10 +125,17 @@ simulator::Outcome costlier_outcome(const simulator::Policy& policy, const simul
   simulator::Outcome outcome = simulate(even);
   if (bursty.speeds.size() == even.speeds.size()) return outcome;
   simulator::Outcome other = simulate(bursty);
+  late_share_of_shortest_bursts = other.late_share.value_or(0);
   return other.replica_hours > outcome.replica_hours ? std::move(other) : std::move(outcome);
 }
 
 }  // namespace
+
+std::int64_t shortest_burst_ms(std::int64_t step_ms) {
+  // With a smaller part of a long step, the noise of any load would become high bursts.
+  constexpr std::int64_t kUsualBurstMs = 20'000;
+  return std::clamp(kUsualBurstMs, step_ms / 6, step_ms / 3);
+}
 
 double useful_replicas(const simulator::Policy& policy, const simulator::Workload& workload) {
   const double replicas_max = std::max(1, policy.spec.max_replica_count);
@@ -136,7 +147,9 @@ Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Wor
                            const Grid& grid, double target_ms) {
   const ThinnedLoad thinned =
       thin_load(load, grid, workload.capacity, workload.capacity * useful_replicas(policy, workload));
-  const simulator::Outcome outcome = costlier_outcome(policy, workload, thinned, grid, target_ms);
+  Simulated simulated;
+  const simulator::Outcome outcome =
+      costlier_outcome(policy, workload, thinned, grid, target_ms, simulated.late_share_of_shortest_bursts);
 
   Values replicas(thinned.rates.size()), late(thinned.rates.size());
   for (std::size_t i = 0; i < replicas.size(); ++i) {
@@ -152,7 +165,6 @@ Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Wor
   }
   // The simulator counts the late messages of the whole run. They are spread over the times at which any were late.
   const double all_late = outcome.late_share.value_or(0) * sum_of(thinned.rates), weights = sum_of(late);
-  Simulated simulated;
   for (const std::size_t stand_in : thinned.stand_ins) {
     simulated.replicas.push_back(replicas[stand_in]);
     simulated.late.push_back(weights > 0 ? all_late * late[stand_in] / weights : all_late / std::ssize(late));

@@ -7,7 +7,8 @@
 
 namespace gantry::survey {
 
-inline constexpr int kBurstShortening = 3;  // A burst may have lasted for only this part of its step.
+// A burst is taken to have lasted for at least this part of its step.
+std::int64_t shortest_burst_ms(std::int64_t step_ms);
 
 // Each has a value for every step.
 struct Load {
@@ -17,8 +18,9 @@ struct Load {
 
 // The same.
 struct Simulated {
-  Values replicas;  // the mean
-  Values late;      // the messages a second that were handled late
+  Values replicas;                           // the mean
+  Values late;                               // the messages a second that were handled late
+  double late_share_of_shortest_bursts = 0;  // of the whole run, if every burst was as short as it can have been
 };
 
 // The most work that the group can do, in replicas. Its busiest partition limits that.

@@ -9,15 +9,6 @@ namespace {
 constexpr double kUncommittedSecondsMax = 150;  // of work. A usual lag above this is a backlog.
 constexpr double kResetFactor = 10;             // A lag that falls by this many times the capacity was skipped.
 
-double quantile_of(Values values, double share) {
-  if (values.empty()) return 0;
-  const auto found = values.begin() + static_cast<std::ptrdiff_t>(share * static_cast<double>(values.size()));
-  std::ranges::nth_element(values, found);
-  return *found;
-}
-
-double median_of(Values values) { return quantile_of(std::move(values), 0.5); }
-
 // The messages of a step around the point, over enough steps for commits that are further apart than those.
 double usual_messages(const Values& messages, std::size_t point) {
   const std::size_t first = point - std::min<std::size_t>(point, 2), end = std::min(messages.size(), point + 2);

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 
 #include "base/list_text.h"
+#include "survey/workload_join.h"
 
 namespace gantry::survey {
 namespace {
 
-constexpr double kCoveredShareMin = 0.5;  // of its best covered group's time, for all groups together
+constexpr std::int64_t kAppliedMsMin = 300'000;  // of history since an object's creation, for a result
 
 // The batches that have the group, with the most of the trigger's topics.
 std::vector<const Batch*> batches_with(const GroupTrigger& trigger, const Plan& plan) {
@@ -24,61 +24,15 @@ std::vector<const Batch*> batches_with(const GroupTrigger& trigger, const Plan& 
   return by_topics.empty() ? std::vector<const Batch*>() : by_topics.rbegin()->second;
 }
 
-// The value of the step that has this time.
-double value_at(const Values& values, const Grid& grid, std::int64_t at_ms) {
-  const auto step = static_cast<std::size_t>((at_ms - grid.start_ms) / grid.step_ms);
-  return at_ms < grid.start_ms || step >= values.size() ? std::numeric_limits<double>::quiet_NaN() : values[step];
-}
-
-// In each step, the largest of the groups' sizes. It is unknown if any of them is.
-Values largest(const std::vector<Prediction>& parts, Values Sizes::* sizes, const Grid& grid) {
-  Values most(grid.points - 1);
-  for (const Prediction& part : parts) {
-    for (std::size_t i = 0; i < most.size(); ++i) {
-      const double size = value_at(part.sizes.*sizes, part.result.grid, grid.time_ms(i) + grid.step_ms / 2);
-      if (std::isnan(size) || size > most[i]) most[i] = size;
-    }
-  }
-  return most;
-}
-
-Result<void> join(const std::vector<Prediction>& parts, const scaling::ScaledObjectSpec& spec, WorkloadResult& result) {
-  Usage real, predicted;
-  Names notes;
-  double longest_hours = 0;
-  bool misses_target = false, may_be_late = false, needs_more = false;
-  result.grid = parts.front().result.grid;
-  for (const Prediction& part : parts) {
-    const GroupResult& group = part.result;
-    if (!group.predicted) return fail(Errc::not_found, "group {}: {}", group.group, group.reason);
-    if (group.grid.step_ms < result.grid.step_ms) result.grid = group.grid;
-    real.late_share = std::max(real.late_share, group.real->late_share);
-    predicted.late_share = std::max(predicted.late_share, group.predicted->late_share);
-    longest_hours = std::max(longest_hours, group.covered_hours);
-    result.is_lower_bound |= group.is_lower_bound;
-    misses_target |= group.misses_target();
-    may_be_late |= group.may_be_late;
-    needs_more |= !group.is_lower_bound && group.saved_hours() < 0;
-    for (const std::string& note : group.notes)
-      notes.insert(result.groups.size() > 1 ? fmt::format("Group {}: {}", group.group, note) : note);
-  }
-  Sizes sizes{largest(parts, &Sizes::real, result.grid), largest(parts, &Sizes::predicted, result.grid)};
-  const auto covered = std::ranges::count_if(sizes.real, [](double size) { return !std::isnan(size); });
-  if (static_cast<double>(covered) * result.grid.step_s() / 3'600 < kCoveredShareMin * longest_hours)
-    return fail(Errc::not_found, "the histories of its groups overlap too little");
-  // As for one group, rates that are only lower bounds cannot show that it needs more than it has.
-  Values unchanged = within_limits(sizes.real, spec);
-  if (result.is_lower_bound && !needs_more && sum_of(sizes.predicted) > sum_of(unchanged))
-    sizes.predicted = std::move(unchanged);
-  result.notes.insert(result.notes.end(), notes.begin(), notes.end());
-  result.real = real;
-  result.predicted = predicted;
-  result.may_be_late = may_be_late && !misses_target;
-  result.set_sizes(sizes);
-  return {};
-}
-
 }  // namespace
+
+Names groups_of(const std::vector<ManifestWorkload>& workloads) {
+  Names groups;
+  for (const ManifestWorkload& workload : workloads) {
+    for (const GroupTrigger& trigger : workload.triggers) groups.insert(trigger.group);
+  }
+  return groups;
+}
 
 WorkloadSurvey::WorkloadSurvey(std::vector<ManifestWorkload> workloads, const Assumptions& assumptions, Plan& plan)
     : workloads_(std::move(workloads)),
@@ -87,11 +41,16 @@ WorkloadSurvey::WorkloadSurvey(std::vector<ManifestWorkload> workloads, const As
       parts_(workloads_.size()),
       results_(workloads_.size()) {
   for (std::size_t i = 0; i < workloads_.size(); ++i) {
-    const ManifestWorkload& workload = workloads_[i];
+    ManifestWorkload& workload = workloads_[i];
     WorkloadResult& result = results_[i];
+    if (workload.creation && workload.creation->at_ms > plan.grid.end_ms() - kAppliedMsMin) {
+      workload.creation.reset();
+      result.notes.emplace_back("Prometheus has too little history since its creation, so this is a prediction.");
+    }
     result.namespace_name = workload.namespace_name;
     result.name = workload.name;
     result.cores = workload.cores;
+    result.creation = workload.creation;
     result.reason = workload.reason;
     for (const GroupTrigger& trigger : workload.triggers) result.groups.insert(trigger.group);
     if (!result.reason.empty()) continue;
@@ -106,7 +65,6 @@ WorkloadSurvey::WorkloadSurvey(std::vector<ManifestWorkload> workloads, const As
 Result<void> WorkloadSurvey::match(std::size_t workload, const Plan& plan) {
   const std::vector<GroupTrigger>& triggers = workloads_[workload].triggers;
   decltype(uses_) uses;
-  Names idle;
   for (std::size_t i = 0; i < triggers.size(); ++i) {
     const GroupTrigger& trigger = triggers[i];
     const std::vector<const Batch*> batches = batches_with(trigger, plan);
@@ -123,16 +81,8 @@ Result<void> WorkloadSurvey::match(std::size_t workload, const Plan& plan) {
     if (const auto used = uses.find(key);
         used != uses.end() && triggers[used->second.second].servers != trigger.servers)
       return fail(Errc::not_found, "it reads group {} in several clusters, and only one was found", trigger.group);
-    if (batches.front()->is_idle) {
-      idle.insert(trigger.group);
-    } else {
-      uses.emplace(key, std::pair(workload, i));
-    }
+    uses.emplace(key, std::pair(workload, i));
   }
-  if (uses.empty()) return fail(Errc::not_found, "{}", kNeverMoved);
-  if (!idle.empty())
-    results_[workload].notes.push_back(
-        fmt::format("The offsets of {} never moved, which adds no pods.", list_text(idle)));
   expected_parts_[workload] = uses.size();
   uses_.merge(uses);
   return {};
@@ -153,8 +103,12 @@ void WorkloadSurvey::leave_out_shared_groups() {
 std::vector<WorkloadSurvey::Part> WorkloadSurvey::predict(const GroupHistory& history) const {
   std::vector<Part> parts;
   for (auto [use, end] = uses_.equal_range({history.cluster, history.group}); use != end; ++use) {
-    const auto [workload, trigger] = use->second;
-    parts.push_back({workload, predict_pods(history, assumptions_, workloads_[workload].triggers[trigger].policy)});
+    const ManifestWorkload& workload = workloads_[use->second.first];
+    const GroupTrigger& trigger = workload.triggers[use->second.second];
+    GroupHistory own = workload.creation ? history_since(history, workload.creation->at_ms) : history;
+    own.required_topics = trigger.topics;
+    const auto find_pods = workload.why_unpredictable.empty() ? predict_pods : recorded_pods;
+    parts.push_back({use->second.first, find_pods(own, assumptions_, trigger.policy)});
   }
   return parts;
 }
@@ -165,10 +119,7 @@ void WorkloadSurvey::add(Part part) {
   if (parts.size() < expected_parts_[part.workload]) return;
   // The order in which threads finish must not decide which reason is shown.
   std::ranges::sort(parts, {}, [](const Prediction& one) { return std::tie(one.result.group, one.result.cluster); });
-  WorkloadResult& result = results_[part.workload];
-  const auto joined = join(parts, workloads_[part.workload].triggers.front().policy.spec, result);
-  if (!joined) result.reason = joined.error().message;
-  parts.clear();
+  join_groups(std::exchange(parts, {}), workloads_[part.workload], results_[part.workload]);
 }
 
 }  // namespace gantry::survey

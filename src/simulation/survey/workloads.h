@@ -19,8 +19,12 @@ struct ManifestWorkload {
   std::string name;
   std::optional<double> cores{};  // that one pod requests
   std::vector<GroupTrigger> triggers{};
-  std::string reason{};  // why the object cannot be predicted
+  std::optional<Creation> creation{};  // empty: the object is not applied
+  std::string reason{};                // why the history cannot show its pods
+  std::string why_unpredictable{};     // why it gets only recorded figures
 };
+
+Names groups_of(const std::vector<ManifestWorkload>& workloads);
 
 // Only predict() may be called from several threads. It keeps a workload's series until its last group is added.
 class WorkloadSurvey {

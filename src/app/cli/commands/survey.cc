@@ -32,7 +32,8 @@ void declare_survey(CLI::App& command, Invocation& invocation) {
       ->needs(url);
   command
       .add_option("-f,--file", options->manifests,
-                  "predict the pods of the ScaledObjects in this file or directory, or - for standard input")
+                  "ScaledObjects in a file, a directory or - (standard input): predict them, or show the result of "
+                  "applied ones")
       ->type_name("MANIFESTS")
       ->check(check_file_name)
       ->needs(url);

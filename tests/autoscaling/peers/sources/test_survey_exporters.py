@@ -5,7 +5,15 @@ import time
 
 import pytest
 from support import gantry, prometheus_server
-from support.group_histories import EXPORTERS, AssignedGroup, Recorder, daily_wave, fixed_group, rates_of
+from support.group_histories import (
+    EXPORTERS,
+    AssignedGroup,
+    Recorder,
+    collection_times,
+    daily_wave,
+    fixed_group,
+    rates_of,
+)
 from support.prometheus_server import Series
 
 # A longer history is simulated only in part, and Prometheus repeats the last samples for some minutes.
@@ -22,6 +30,17 @@ HABITS = {
     "collected-2m": ("otel", {"cycle": 2}, 120),
     "expiring": ("apache", {"cycle": 2, "expires": True}, None),
     "expiring-later": ("apache", {"cycle": 2, "expires": True}, None),
+}
+# Exporters that collect on their own clock, by the seconds between their collections.
+DRIFTING = {
+    15: "kafka",
+    22: "apache",
+    31: "lag-exporter",
+    45: "lag-exporter",
+    58: "gantry",
+    60: "otel",
+    75: "otel",
+    110: "otel",
 }
 
 
@@ -43,12 +62,21 @@ def all_series(end_s):
     for name, (exporter, habit, _) in HABITS.items():
         recorder = Recorder(exporter, end_s - 60 * name.endswith("later"), {"job": name}, **habit)
         yield from recorder.record(WAVE.history("wave"))
+    for cycle_s, exporter in DRIFTING.items():
+        history = WAVE.history("wave", collection_times(cycle_s, SCRAPES * 60))
+        yield from Recorder(exporter, end_s, {"job": f"drifting-{cycle_s}"}).record(history)
     yield from Recorder("apache", end_s, {"job": "clash", "group": "platform"}).record(WAVE.history("wave"))
     for exporter in ("redpanda", "kminion"):
         yield from Recorder(exporter, end_s, {"job": f"twice-{exporter}"}).record(WAVE.history("wave"))
     for namespace, peak in (("a", 190), ("b", 20)):
         history = fixed_group("wave", rates_of(daily_wave(peak), DAYS), MEMBERS, 100, QUEUES)
         yield from Recorder("redpanda", end_s, {"job": "namespaces", "namespace": namespace}).record(history)
+    for region, members, peak in (("eu", 4, 190), ("us", 8, 20)):
+        history = fixed_group("wave", rates_of(daily_wave(peak), DAYS), members, 100, QUEUES)
+        yield from Recorder("redpanda", end_s, {"job": "regions", "region": region}).record(history)
+    for replica in (0, 1):
+        labels = {"job": "replicas", "prometheus_replica": str(replica)}
+        yield from Recorder("redpanda", end_s - 30 * replica, labels).record(WAVE.history("wave"))
     for series in Recorder("redpanda", end_s, {"job": "", "site": "east"}).record(WAVE.history("wave")):
         yield series._replace(labels=series.labels | {"job": series.labels["instance"]})
     samples = [(end_s - 60 * minute, 1) for minute in range(SCRAPES, -1, -1)]
@@ -112,6 +140,12 @@ def test_the_step_comes_from_the_data(url, by_job, habit):
     assert row["step_s"] == (step_s or row["step_s"])
 
 
+@pytest.mark.parametrize("cycle_s", DRIFTING)
+def test_an_exporters_own_clock_does_not_look_like_bursts(url, by_job, cycle_s):
+    [row] = rows_of(url, f'job="drifting-{cycle_s}"')
+    assert_like(row, by_job[DRIFTING[cycle_s]]["wave"], 0.03)
+
+
 def test_each_cluster_has_its_own_step_and_a_chosen_one_is_only_raised(url):
     for flags, fast_s in (([], 60), (["--step=15s"], 60), (["--step=3m"], 180)):
         rows = rows_of(url, 'job=~"kafka|scraped-5m",consumergroup="wave"', "--cluster-label=job", *flags)
@@ -119,7 +153,8 @@ def test_each_cluster_has_its_own_step_and_a_chosen_one_is_only_raised(url):
 
 
 @pytest.mark.parametrize(
-    ("selector", "flags"), [('job="clash"', []), ('job=~"twice-.*"', []), ('site="east"', ["--cluster-label=site"])]
+    ("selector", "flags"),
+    [('job="clash"', []), ('job="replicas"', []), ('job=~"twice-.*"', []), ('site="east"', ["--cluster-label=site"])],
 )
 def test_one_cluster_is_found_once(url, by_job, selector, flags):
     [row] = rows_of(url, selector, *flags)
@@ -130,6 +165,17 @@ def test_one_cluster_is_found_once(url, by_job, selector, flags):
 def test_redpanda_clusters_with_one_job_name_stay_apart(url):
     rates = {row["cluster"]: row["rate_per_member"] * MEMBERS for row in rows_of(url, 'job="namespaces"')}
     assert rates == pytest.approx({"a": 190, "b": 20}, rel=0.02)
+
+
+def test_redpanda_clusters_that_no_usual_label_tells_apart_get_no_figure(url):
+    done = survey(url, 'job="regions"')
+    [row] = json.loads(done.stdout)["groups"]
+    assert row["replica_hours"] is None and "--cluster-label" in row["reason"] and "--cluster-label" in done.stderr
+    members = {
+        row["cluster"]: row["replica_hours"] / DAYS / 24
+        for row in rows_of(url, 'job="regions"', "--cluster-label=region")
+    }
+    assert members == pytest.approx({"eu": 4, "us": 8}, rel=0.01)
 
 
 @pytest.mark.parametrize(("job", "expected"), [("burrow", "Burrow, because"), ("rocketmq-5", "match the commits")])

@@ -86,6 +86,14 @@ def test_threads_are_no_pods_and_the_minimum_holds(url, least, low, high):
     assert row["pod_hours"] == pytest.approx(2 * HOURS, rel=0.01) and low <= row["saving_share"] <= high
 
 
+def test_a_minimum_that_pins_the_size_is_named(url, day):
+    pinned = scaled_object(trigger("day"), least=12)
+    [row] = rows_of(url, pinned)
+    assert row["pinned"] and row["saving_share"] == 0 and not day["pinned"]
+    text = survey(url, pinned, flags=[]).stdout
+    assert " pinned " in text and "Its minReplicaCount of 12 pins its size" in text
+
+
 def test_pods_of_three_members_match_a_simulation_of_such_pods(url, tmp_path):
     [row] = rows_of(url, scaled_object(trigger("day", consumersPerReplica="3"), most=4))
     (tmp_path / "policy.yaml").write_text(scaled_object(trigger("day"), most=4))

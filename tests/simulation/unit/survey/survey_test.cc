@@ -279,6 +279,7 @@ TEST(SurveyStep, ItFollowsTheScrapesAndTheCollections) {
       {"every two minutes", {31, 30}, 120},
       {"every five minutes", {13, 12}, 300},
       {"collected every two minutes", {240, 29}, 120},
+      {"collected every 90 s, and scraped every minute", {60, 40}, 120},
       {"a quiet cluster", {240, 6}, 60},
       {"irregular messages", {240, 80}, 60},
   };
