@@ -185,8 +185,7 @@ class GroupSwitch {
   Async<void> drain() {
     drain_deadline_ = Clock::now() + options_.timeout;
     for (bool is_first = true;; is_first = false) {
-      Clock::duration limit = drain_deadline_ - Clock::now();
-      if (can_hold_) limit = std::min<Clock::duration>(limit, kGroupPause);
+      const auto limit = std::min<Clock::duration>(drain_deadline_ - Clock::now(), kGroupPause);
       auto drained = co_await enter(record_.mode, SwitchPhase::draining, limit);
       if (drained || busy_.empty() || Clock::now() >= drain_deadline_) co_return drained;
       held_.merge(busy_);
@@ -423,7 +422,6 @@ class GroupSwitch {
     const std::string declared = info->properties[pull_via_pop::kSwitchDeclaredProperty];
     if (!declared.empty())
       declared_ = std::max(declared_, declared == "ordered" ? DeclaredOrder::ordered : DeclaredOrder::unordered);
-    if (!info->properties.contains(pull_via_pop::kSwitchUncommittedProperty)) can_hold_ = false;
     if (info->properties.contains(pull_via_pop::kSwitchOrderlyProperty)) is_orderly_ = true;
     // With a port for each broker, only that broker reaches the consumer's connection.
     std::istringstream brokers(info->properties[pull_via_pop::kSwitchBrokersProperty]);
@@ -489,7 +487,6 @@ class GroupSwitch {
   queueing::ModeRecord record_;                 // The newest that this command has read or written.
   std::set<std::string> busy_;                  // The consumers that made the last phase time out.
   std::set<std::string> held_;                  // The consumers that drain while the others are served.
-  bool can_hold_ = true;                        // No proxy is too old for that.
   bool is_orderly_ = false;
   std::set<std::string> replicated_;               // The brokers that have slaves.
   DeclaredOrder declared_ = DeclaredOrder::unset;  // By the proxies' flags. Ordered wins.

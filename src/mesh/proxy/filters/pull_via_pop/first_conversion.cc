@@ -31,15 +31,14 @@ class FirstConversion {
 
   Async<Result<Verdict>> run() {
     brokers_ = co_await brokers_of_group(environment_.clusters, group_, member_.topics);
-    Others others = Others::converted;
+    Others others = Others::none;
     if (!member_.is_converted) others = co_await ask_others();
     if (others == Others::unlisted) co_return fail(Errc::unavailable, "no broker lists the group's members");
     if (others == Others::pulling) co_return group_is_pulling(group_);
     if (others == Others::unknown) co_return others_are_unknown();
 
-    const queueing::GroupTerms terms{
-        net::unix_now_ms(), environment_.config.pull_via_pop.order_of(group_),
-        others == Others::converted ? queueing::Waiver::inherited : queueing::Waiver::none};
+    const queueing::GroupTerms terms{net::unix_now_ms(), environment_.config.pull_via_pop.order_of(group_),
+                                     member_.is_converted ? queueing::Waiver::inherited : queueing::Waiver::none};
     if (terms.waiver == queueing::Waiver::none) {
       if (Verdict objection = pull_via_pop::check_consumer(member_.facts, terms)) co_return overridable(*objection);
       const Result<Verdict> checked = co_await check_brokers(terms.order);
@@ -54,7 +53,7 @@ class FirstConversion {
 
  private:
   // From the least to the most telling.
-  enum class Others { unlisted, none, unknown, pulling, converted };
+  enum class Others { unlisted, none, unknown, pulling };
   struct Call {
     std::string broker;
     wire::Command request;
@@ -100,10 +99,10 @@ class FirstConversion {
     return to_each_broker([&](const std::string&) { return request; });
   }
 
-  Call status_call(const std::string& broker, const std::string& id, std::initializer_list<std::string> fields) const {
+  Call status_call(const std::string& broker, const std::string& id, std::string_view field) const {
     const wire::GetConsumerRunningInfoRequestHeader header{group_, id, false};
     Call call{broker, wire::make_request(wire::request_code::kGetConsumerRunningInfo, header)};
-    for (const std::string& field : fields) call.request.fields.add(field, "true");
+    call.request.fields.add(field, "true");
     return call;
   }
 
@@ -124,12 +123,13 @@ class FirstConversion {
     co_return members;
   }
 
-  // A proxy that keeps no record responds only for a consumer that it converts. Otherwise the client itself does.
+  // A consumer's proxy reports that it is joining, or already has virtual offsets. Without a proxy, the client responds.
   static Others state_in(const wire::Command& response) {
     auto info = wire::decode_body<wire::ConsumerRunningInfo>(response.body);
     if (response.code != wire::response_code::kSuccess || !info) return Others::unknown;
-    if (info->properties.contains(pull_via_pop::kJoiningField) || !info->mq_pop_table.empty()) return Others::none;
-    return info->properties.contains(queueing::kHeldField) ? Others::converted : Others::pulling;
+    const bool is_served_by_pop = info->properties.contains(pull_via_pop::kJoiningField) ||
+                                  info->properties.contains(queueing::kHeldField) || !info->mq_pop_table.empty();
+    return is_served_by_pop ? Others::none : Others::pulling;
   }
 
   // Consumers that start together see each other, and must not take each other for a pulling group.
@@ -141,7 +141,7 @@ class FirstConversion {
     for (const auto& [broker, ids] : members) {
       for (const std::string& id : ids) {
         if (calls.size() < kAskedMax && asked.insert(id).second)
-          calls.push_back(status_call(broker, id, {queueing::kHeldField, pull_via_pop::kJoiningField}));
+          calls.push_back(status_call(broker, id, pull_via_pop::kJoiningField));
       }
     }
     const auto responses = co_await send_all(std::move(calls));
@@ -206,7 +206,7 @@ class FirstConversion {
     const Members members = co_await list_members();
     for (const auto& [broker, ids] : members) {
       for (std::size_t i = 0; i < std::min(ids.size(), kToldMax); ++i) {
-        Call call = status_call(broker, ids[i], {queueing::kSwitchField});
+        Call call = status_call(broker, ids[i], queueing::kSwitchField);
         if (member_.signer) wire::sign(call.request, *member_.signer);
         context_.call(std::move(call.request), broker, [](wire::Command&&) {}, FilterContext::Via::shared);
       }

@@ -19,7 +19,7 @@ struct FirstMember {
   std::set<std::string> topics;
   pull_via_pop::Signer signer;
   pull_via_pop::ConsumerFacts facts;
-  bool is_converted = false;  // By a proxy that kept no record.
+  bool is_converted = false;  // It has virtual offsets, although the brokers have no record.
 };
 
 pull_via_pop::Objection group_is_pulling(std::string_view group);
