@@ -9,6 +9,7 @@
 #include "doctor/controller_group.h"
 #include "doctor/endpoint_doctor.h"
 #include "doctor/failover_advice.h"
+#include "doctor/fifo_doctor.h"
 #include "doctor/group_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
 #include "doctor/replica_doctor.h"
@@ -285,6 +286,7 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
       co_await check_converted_groups(cluster, masters, findings);
       co_await check_consumer_groups(cluster, masters, findings);
       co_await check_stranded_retries(cluster, masters, findings);
+      co_await check_fifo_topics(cluster, masters, findings);
       auto creating = co_await cluster->route(wire::kAutoCreateTopic);
       if (creating) {
         findings.add(FindingState::warning, "autoCreateTopicEnable", "on: a send to an unknown topic creates it",
