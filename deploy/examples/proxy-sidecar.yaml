@@ -20,6 +20,7 @@ spec:
             - proxy
             - --namesrv=rocketmq-namesrv.rocketmq:9876
             - --listen=127.0.0.1:8080 # for this pod alone
+            - --broker-ports=19700-19763 # for clients that name no broker
             - --admin-listen=:9901 # the kubelet asks from outside of the pod
             - --admin-drain-from=127.0.0.1,::1 # other hosts can read the admin port, but not drain the proxy
             # - --consumer-group=orders-workers=orders-canary # of a canary: it reads everything, beside the others

@@ -39,7 +39,7 @@ spec:
           'groups': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'consumer groups, separated by commas'},
           'memory': {'pattern': r'^([1-9][0-9]{0,5}(\.[0-9]{1,3})?[MG]i?)$', 'expected': 'a memory quantity, such as 64Mi or 1Gi'},
           'port': {'pattern': r'^((102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'a port from 1024 to 65535'},
-          'range': {'pattern': r'^((102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])-(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'FROM-TO, such as 19700-19799'},
+          'range': {'pattern': r'^(auto|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])-(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'auto or FROM-TO, such as 19700-19799'},
           'renames': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}=[A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255}=[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'GROUP=OTHER, such as billing=billing-canary, separated by commas'},
           'secret': {'pattern': r'^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?)$', 'expected': 'the name of a Secret'},
           'user': {'pattern': r'^(1[0-9]{9}|[1-9][0-9]{0,8})$', 'expected': 'a user ID from 1 to 1999999999'},
@@ -48,7 +48,7 @@ spec:
       expression: |-
         {
           'admin-port': {'form': 'port', 'default': '19901', 'required': 'true'},
-          'broker-ports': {'form': 'range', 'default': '', 'required': 'false'},
+          'broker-ports': {'form': 'range', 'default': 'auto', 'required': 'false'},
           'capture': {'form': 'boolean', 'default': 'false', 'required': 'true'},
           'capture-grpc-port': {'form': 'port', 'default': '', 'required': 'false'},
           'capture-port': {'form': 'port', 'default': '9876', 'required': 'true'},
@@ -134,11 +134,17 @@ spec:
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
           .filter(name, variables.settings[name] != '')
     - name: range
-      expression: variables.settings['broker-ports'].split('-').filter(port, port != '').map(port, int(port))
+      expression: >-
+        variables.settings['broker-ports'].split('-').filter(port, !(port in ['', 'auto'])).map(port, int(port))
     - name: declaredPorts
       expression: |-
         variables.applications.map(c, c.?ports.orValue([])
           .filter(p, p.?protocol.orValue('TCP') == 'TCP').map(p, int(p.?containerPort.orValue(0)))).flatten()
+    # The proxy also keeps its broker ports clear of its VIP channel, which is 2 below its port.
+    - name: reservedPorts
+      expression: >-
+        variables.declaredPorts + variables.portSettings.map(name, int(variables.settings[name])) +
+        [int(variables.settings.port) - 2]
     - name: conflicts
       expression: |-
         [
@@ -162,8 +168,7 @@ spec:
             'capture needs a user ID that only the sidecar has; set gantry-sidecar/run-as-user' : '',
           size(variables.range) > 0 && (
             variables.range[1] - variables.range[0] < 3 ||
-            (variables.declaredPorts + variables.portSettings.map(name, int(variables.settings[name])) +
-              [int(variables.settings.port) - 2]).exists(port, variables.range[0] <= port && port <= variables.range[1])) ?
+            variables.reservedPorts.exists(port, variables.range[0] <= port && port <= variables.range[1])) ?
             'annotation gantry-sidecar/broker-ports: expected at least 4 ports that the pod does not use otherwise' : ''
         ] + variables.portSettings.map(name,
           int(variables.settings[name]) in variables.declaredPorts ||
@@ -186,6 +191,10 @@ spec:
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
           (name != 'xds-tls' || variables.settings.xds != '') &&
           (name != 'credentials' || variables.settings['grpc-port'] != '' || size(variables.popGroups) > 0))
+    - name: brokerPorts
+      expression: |-
+        variables.settings['broker-ports'] != 'auto' ? variables.settings['broker-ports'] :
+        variables.reservedPorts.exists(port, 19700 <= port && port <= 19763) ? '' : '19700-19763'
     - name: args
       expression: |-
         [
@@ -195,7 +204,7 @@ spec:
           '--admin-listen=' + (variables.settings['expose-admin'] == 'true' ? ':' : '127.0.0.1:') + variables.settings['admin-port'],
           '--admin-drain-from=127.0.0.1'
         ] +
-        (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
+        (variables.brokerPorts == '' ? [] : ['--broker-ports=' + variables.brokerPorts]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
@@ -388,7 +397,7 @@ spec:
           'groups': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'consumer groups, separated by commas'},
           'memory': {'pattern': r'^([1-9][0-9]{0,5}(\.[0-9]{1,3})?[MG]i?)$', 'expected': 'a memory quantity, such as 64Mi or 1Gi'},
           'port': {'pattern': r'^((102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'a port from 1024 to 65535'},
-          'range': {'pattern': r'^((102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])-(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'FROM-TO, such as 19700-19799'},
+          'range': {'pattern': r'^(auto|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])-(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'auto or FROM-TO, such as 19700-19799'},
           'renames': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}=[A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255}=[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'GROUP=OTHER, such as billing=billing-canary, separated by commas'},
           'secret': {'pattern': r'^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?)$', 'expected': 'the name of a Secret'},
           'user': {'pattern': r'^(1[0-9]{9}|[1-9][0-9]{0,8})$', 'expected': 'a user ID from 1 to 1999999999'},
@@ -397,7 +406,7 @@ spec:
       expression: |-
         {
           'admin-port': {'form': 'port', 'default': '19901', 'required': 'true'},
-          'broker-ports': {'form': 'range', 'default': '', 'required': 'false'},
+          'broker-ports': {'form': 'range', 'default': 'auto', 'required': 'false'},
           'capture': {'form': 'boolean', 'default': 'false', 'required': 'true'},
           'capture-grpc-port': {'form': 'port', 'default': '', 'required': 'false'},
           'capture-port': {'form': 'port', 'default': '9876', 'required': 'true'},
@@ -483,11 +492,17 @@ spec:
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
           .filter(name, variables.settings[name] != '')
     - name: range
-      expression: variables.settings['broker-ports'].split('-').filter(port, port != '').map(port, int(port))
+      expression: >-
+        variables.settings['broker-ports'].split('-').filter(port, !(port in ['', 'auto'])).map(port, int(port))
     - name: declaredPorts
       expression: |-
         variables.applications.map(c, c.?ports.orValue([])
           .filter(p, p.?protocol.orValue('TCP') == 'TCP').map(p, int(p.?containerPort.orValue(0)))).flatten()
+    # The proxy also keeps its broker ports clear of its VIP channel, which is 2 below its port.
+    - name: reservedPorts
+      expression: >-
+        variables.declaredPorts + variables.portSettings.map(name, int(variables.settings[name])) +
+        [int(variables.settings.port) - 2]
     - name: conflicts
       expression: |-
         [
@@ -511,8 +526,7 @@ spec:
             'capture needs a user ID that only the sidecar has; set gantry-sidecar/run-as-user' : '',
           size(variables.range) > 0 && (
             variables.range[1] - variables.range[0] < 3 ||
-            (variables.declaredPorts + variables.portSettings.map(name, int(variables.settings[name])) +
-              [int(variables.settings.port) - 2]).exists(port, variables.range[0] <= port && port <= variables.range[1])) ?
+            variables.reservedPorts.exists(port, variables.range[0] <= port && port <= variables.range[1])) ?
             'annotation gantry-sidecar/broker-ports: expected at least 4 ports that the pod does not use otherwise' : ''
         ] + variables.portSettings.map(name,
           int(variables.settings[name]) in variables.declaredPorts ||
@@ -579,7 +593,7 @@ spec:
           'groups': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'consumer groups, separated by commas'},
           'memory': {'pattern': r'^([1-9][0-9]{0,5}(\.[0-9]{1,3})?[MG]i?)$', 'expected': 'a memory quantity, such as 64Mi or 1Gi'},
           'port': {'pattern': r'^((102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'a port from 1024 to 65535'},
-          'range': {'pattern': r'^((102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])-(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'FROM-TO, such as 19700-19799'},
+          'range': {'pattern': r'^(auto|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])-(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))$', 'expected': 'auto or FROM-TO, such as 19700-19799'},
           'renames': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}=[A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255}=[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'GROUP=OTHER, such as billing=billing-canary, separated by commas'},
           'secret': {'pattern': r'^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?)$', 'expected': 'the name of a Secret'},
           'user': {'pattern': r'^(1[0-9]{9}|[1-9][0-9]{0,8})$', 'expected': 'a user ID from 1 to 1999999999'},
@@ -588,7 +602,7 @@ spec:
       expression: |-
         {
           'admin-port': {'form': 'port', 'default': '19901', 'required': 'true'},
-          'broker-ports': {'form': 'range', 'default': '', 'required': 'false'},
+          'broker-ports': {'form': 'range', 'default': 'auto', 'required': 'false'},
           'capture': {'form': 'boolean', 'default': 'false', 'required': 'true'},
           'capture-grpc-port': {'form': 'port', 'default': '', 'required': 'false'},
           'capture-port': {'form': 'port', 'default': '9876', 'required': 'true'},

@@ -35,16 +35,7 @@ spec:
       ports:
         - {port: admin, protocol: TCP}
   egress:
-    - ports: # DNS
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-    - ports: # name servers and brokers
-        - {port: 9876, protocol: TCP}
-        - {port: 10911, protocol: TCP}
-    - ports: # servers that the values name
-        - {port: 9876, protocol: TCP}
+    - {}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

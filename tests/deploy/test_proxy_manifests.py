@@ -15,6 +15,7 @@ from support.process import Process
 from test_manifests import PROXIES, ROOT, configuration, containers, mounted_root, objects, options_of, project
 
 ROUTE_OF_TOPIC = 105
+BROKER_RANGE = "--broker-ports=19700-19763"
 SIDECAR = ROOT / "deploy" / "examples" / "proxy-sidecar.yaml"
 
 
@@ -25,7 +26,8 @@ def manifest(request):
 
 def arguments_on(moved, container):
     """The container's arguments with ports of its own on loopback: the real ones may be taken here."""
-    return [re.sub(r"=(|:|127\.0\.0\.1:)(\d+)$", lambda m: f"={m[1] and '127.0.0.1:'}{moved.get(int(m[2]), m[2])}", argument)
+    return [f"--broker-ports={moved[BROKER_RANGE]}-{moved[BROKER_RANGE] + 3}" if argument == BROKER_RANGE else
+            re.sub(r"=(|:|127\.0\.0\.1:)(\d+)$", lambda m: f"={m[1] and '127.0.0.1:'}{moved.get(int(m[2]), m[2])}", argument)
             for argument in container["args"]]
 
 
@@ -67,7 +69,7 @@ def test_GivenAPodFromTheImage_WhenItRuns_ThenItTellsTheServicesAddressAndFollow
         context = ssl.create_default_context(cafile=secret / "ca.crt")
         context.check_hostname = False
         context.load_cert_chain(secret / "tls.crt", secret / "tls.key")
-    moved = {port["containerPort"]: ports.free(1) for port in container["ports"]}
+    moved = {port["containerPort"]: ports.free(1) for port in container["ports"]} | {BROKER_RANGE: ports.free(4)}
     with contextlib.ExitStack() as stack:
         for letter, cluster in zip("ab", config["clusters"]):
             broker = gantry.Broker(binary, tmp_path / cluster, "--name", f"broker-{letter}", "--tls-cert", secret / "tls.crt", "--tls-key", secret / "tls.key")
@@ -90,8 +92,11 @@ def test_GivenAPodFromTheImage_WhenItRuns_ThenItTellsTheServicesAddressAndFollow
         route = call(moved[8080], ROUTE_OF_TOPIC, {"topic": "orders"}, context)
         told = {broker["brokerName"]: broker["brokerAddrs"]["0"] for broker in json.loads(wire.quote_keys(route.body.decode()))["brokerDatas"]}
         own_ports = dict(argument.removeprefix("--broker-port=").split("=") for argument in container["args"] if argument.startswith("--broker-port="))
-        assert told == {f"broker-{letter}": f"gantry-proxy.gantry-system.svc:{moved[int(own_ports[f'broker-{letter}'])] if own_ports else 8080}"
-                        for letter, _ in zip("ab", config["clusters"])}
+        host = "gantry-proxy.gantry-system.svc"
+        if own_ports:
+            assert told == {name: f"{host}:{moved[int(port)]}" for name, port in own_ports.items()}
+        else:
+            assert told in [{"broker-a": f"{host}:{moved[BROKER_RANGE] + slot}"} for slot in (2, 3)]
 
         config["routes"] = [{"name": "changed", "to": [{"cluster": next(iter(config["clusters"]))}]}]
         project(folder, {"mesh.yaml": yaml.safe_dump(config, sort_keys=False)}, group)
@@ -105,7 +110,7 @@ def test_GivenTheSidecar_WhenItsPodRuns_ThenTheApplicationConsumesThroughIt(buil
     pod = deployment["spec"]["template"]["spec"]
     (sidecar,), (application,) = pod["initContainers"], pod["containers"]
     assert {argument.split("=")[0] for argument in sidecar["args"][1:]} <= options_of(binary, sidecar["args"][0])
-    moved = {port: ports.free(1) for port in (8080, 9901)}
+    moved = {port: ports.free(1) for port in (8080, 9901)} | {BROKER_RANGE: ports.free(4)}
     with contextlib.ExitStack() as stack:
         broker = gantry.Broker(binary, tmp_path / "broker")
         stack.callback(broker.stop)

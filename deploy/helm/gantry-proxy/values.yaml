@@ -68,8 +68,9 @@ acl:
 # A dedicated port per broker, for clients whose requests name no broker: Go, Python, mqadmin, Java 5.0.0 and older Java 4.x.
 brokerPorts: {}
 #  broker-a: 8081
-# FROM-TO, such as 8100-8119: a port for every broker that the proxy discovers. Allow two ports per broker.
-brokerPortRange: ""
+# FROM-TO: a port for every broker that the proxy discovers. Allow two ports per broker. "": none.
+# auto: 19700-19763 with a ClusterIP Service, unless you set advertise or brokerPorts, or their flags in extraArgs.
+brokerPortRange: auto
 
 # What clients are told in the brokers' place, host:port. Empty: the Service's name, by which a client whose pod has gone comes to another
 # at once. (The proxy by itself tells its pod's address, which a client would try in vain until it asks for routes again, every 30 s.)
@@ -104,8 +105,9 @@ upstreamTls:
   caConfigMapName: "" # a ConfigMap with the key ca.crt, their authority; empty: the image's public authorities
   secretName: "" # tls.crt and tls.key, which they are shown
 
-# Of a pod, and at each of its ports; more are closed at once.
-connectionsMax: 10000
+# Client connections of a pod, on all its ports; more are closed at once.
+# auto: 10000, or 60000 with brokerPortRange, where each client has a connection for each broker.
+connectionsMax: auto
 
 # Requests a second of one client, heartbeats, acknowledgements and the like aside; more are told that the system is busy. 0: any.
 clientRate: 0
@@ -168,8 +170,8 @@ networkPolicy:
   #  - ipBlock: {cidr: 10.0.5.0/24}
   # Namespaces that may use the admin port, beside the release's own: that of Prometheus.
   metricsNamespaces: []
-  # Ports of name servers and brokers, anywhere.
-  rocketmqPorts: [9876, 10911]
+  # Ports of name servers and brokers, anywhere, such as [9876, 10911]. Empty: the pods may connect to any port.
+  rocketmqPorts: []
 
 serviceMonitor:
   enabled: false # needs the CRD of the Prometheus operator

@@ -18,7 +18,7 @@ forms:
   groups: {pattern: '<group>( *, *<group>)*', expected: 'consumer groups, separated by commas'}
   memory: {pattern: '[1-9][0-9]{0,5}(\.[0-9]{1,3})?[MG]i?', expected: 'a memory quantity, such as 64Mi or 1Gi'}
   port: {pattern: '<port>', expected: 'a port from 1024 to 65535'}
-  range: {pattern: '<port>-<port>', expected: 'FROM-TO, such as 19700-19799'}
+  range: {pattern: 'auto|<port>-<port>', expected: 'auto or FROM-TO, such as 19700-19799'}
   renames:
     pattern: '<group>=<group>( *, *<group>=<group>)*'
     expected: 'GROUP=OTHER, such as billing=billing-canary, separated by commas'
@@ -28,7 +28,7 @@ forms:
 # A setting that is not required may be empty, which turns a default off.
 settings:
   admin-port: {form: port, default: "19901", required: true}
-  broker-ports: {form: range}
+  broker-ports: {form: range, default: auto}
   capture: {form: boolean, default: "false", required: true}
   capture-grpc-port: {form: port}
   capture-port: {form: port, default: "9876", required: true}

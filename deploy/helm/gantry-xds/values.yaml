@@ -83,7 +83,7 @@ networkPolicy:
   #  - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: shop}}
   #  - ipBlock: {cidr: 10.0.5.0/24}
   metricsNamespaces: []  # namespaces that may use the admin port, besides the release's own
-  rocketmqPorts: [9876, 10911]  # of name servers and brokers
+  rocketmqPorts: []  # of name servers and brokers, such as [9876, 10911]; empty: the pods may connect to any port
 
 serviceMonitor:
   enabled: false  # needs the Prometheus operator

@@ -66,32 +66,43 @@ Result<void> check_capture(const yaml::Node& spec, const Settings& s) {
               "capture needs a user ID that only the sidecar has; set gantry-sidecar/run-as-user");
 }
 
-Result<void> check_ports(const yaml::Node& spec, const Settings& s) {
+std::vector<std::string> port_settings(const Settings& s) {
   std::vector<std::string> names{"port", "admin-port", "grpc-port"};
   if (s.is_on("capture")) names.insert(names.end(), {"capture-port", "capture-grpc-port"});
   std::erase_if(names, [&](const std::string& name) { return !s.has(name); });
+  return names;
+}
 
+std::multiset<int> used_ports(const yaml::Node& spec, const Settings& s) {
   std::multiset<int> used;
-  for (const std::string& name : names) used.insert(port_number(s[name]));
+  for (const std::string& name : port_settings(s)) used.insert(port_number(s[name]));
   for (const yaml::Node* container : all_containers(spec)) {
     for (const yaml::Node& port : items_at(*container, {"ports"})) {
       const std::string_view protocol = text_at(port, {"protocol"});
       if (protocol.empty() || protocol == "TCP") used.insert(port_number(text_at(port, {"containerPort"})));
     }
   }
+  return used;
+}
 
-  if (const auto range = s.list("broker-ports", '-'); !range.empty()) {
+// The proxy also keeps its broker ports clear of its VIP channel, which is 2 below its port.
+bool is_free_range(const yaml::Node& spec, const Settings& s, int first, int last) {
+  const auto is_inside = [&](int port) { return first <= port && port <= last; };
+  return std::ranges::none_of(used_ports(spec, s), is_inside) && !is_inside(port_number(s["port"]) - 2);
+}
+
+Result<void> check_ports(const yaml::Node& spec, const Settings& s) {
+  if (const auto range = s.list("broker-ports", '-'); range.size() == 2) {
     const int first = port_number(range.front());
     const int last = port_number(range.back());
-    const auto is_inside = [&](int port) { return first <= port && port <= last; };
-    // The proxy also keeps the range clear of its VIP channel, which is 2 below its port.
-    if (last - first < 3 || std::ranges::any_of(used, is_inside) || is_inside(port_number(s["port"]) - 2)) {
+    if (last - first < 3 || !is_free_range(spec, s, first, last)) {
       return fail(
           Errc::invalid_argument,
           "annotation gantry-sidecar/broker-ports: expected at least 4 ports that the pod does not use otherwise");
     }
   }
-  for (const std::string& name : names) {
+  const std::multiset<int> used = used_ports(spec, s);
+  for (const std::string& name : port_settings(s)) {
     if (used.count(port_number(s[name])) > 1)
       return fail(Errc::invalid_argument, "port {} has another use in this pod; change gantry-sidecar/{}", s[name],
                   name);
@@ -120,6 +131,14 @@ Result<void> check_resources(const Settings& s) {
 }
 
 }  // namespace
+
+std::string broker_port_range(const yaml::Node& spec, const Settings& settings, const Options& options) {
+  constexpr int kFirst = 19'700, kLast = 19'763;
+  if (settings["broker-ports"] != "auto") return settings["broker-ports"];
+  const auto sets_range = [](std::string_view arg) { return arg.substr(0, arg.find('=')) == "--broker-ports"; };
+  if (std::ranges::any_of(options.extra_args, sets_range) || !is_free_range(spec, settings, kFirst, kLast)) return {};
+  return fmt::format("{}-{}", kFirst, kLast);
+}
 
 Result<void> check_conflicts(const yaml::Node& spec, const Settings& settings,
                              const std::vector<std::string>& bypassing) {

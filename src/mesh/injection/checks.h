@@ -10,6 +10,9 @@
 
 namespace gantry::injection {
 
+// FROM-TO, or empty for none. `auto` gives way to a pod that uses one of its ports, and to a flag of the operator's.
+std::string broker_port_range(const yaml::Node& spec, const Settings& settings, const Options& options);
+
 // `spec` must have no injected containers. `bypassing` names those whose own NAMESRV_ADDR leads past the sidecar.
 // Errors: invalid_argument, for the first conflict.
 Result<void> check_conflicts(const yaml::Node& spec, const Settings& settings,

@@ -133,7 +133,7 @@ Result<std::vector<std::string>> inject_pod(Node& pod, const Options& options) {
 
   const auto annotations = annotations_of(pod);
   if (!annotations) return std::unexpected(annotations.error());
-  const auto settings = Settings::resolve(*annotations, defaults_for(pod, options.defaults));
+  auto settings = Settings::resolve(*annotations, defaults_for(pod, options.defaults));
   if (!settings) return std::unexpected(settings.error());
   if (const auto checked = check_lists(pod); !checked) return std::unexpected(checked.error());
 
@@ -146,6 +146,7 @@ Result<std::vector<std::string>> inject_pod(Node& pod, const Options& options) {
   if (settings->is_on("capture")) findings.bypassing.clear();
   if (const auto checked = check_conflicts(spec, *settings, findings.bypassing); !checked)
     return std::unexpected(checked.error());
+  settings->set("broker-ports", broker_port_range(spec, *settings, options));
 
   // As early as possible, so that the other init containers and sidecars start after the proxy and stop before it.
   insert_at(spec, "initContainers", containers_before_sidecar(spec),

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -42,6 +43,8 @@ class Settings {
   bool has(const std::string& name) const { return !values_.at(name).empty(); }
   bool is_on(const std::string& name) const { return values_.at(name) == "true"; }
   std::vector<std::string> list(const std::string& name, char separator = ',') const;
+
+  void set(const std::string& name, std::string value) { values_.at(name) = std::move(value); }
 
   // Where the application finds the sidecar.
   std::string address() const { return "127.0.0.1:" + values_.at("port"); }

@@ -56,7 +56,7 @@ routes:
 {{- range $broker, $port := .Values.brokerPorts }}
 - --broker-port={{ $broker }}={{ $port }}
 {{- end }}
-{{- with .Values.brokerPortRange }}
+{{- with include "gantry-proxy.brokerPortRange" . }}
 - --broker-ports={{ . }}
 {{- end }}
 - --advertise={{ include "gantry-proxy.advertised" . }}
@@ -73,7 +73,7 @@ routes:
 {{- if include "gantry-proxy.readsIdentities" . }}
 - --proxy-protocol-from=127.0.0.6,::6
 {{- end }}
-- --connections-max={{ int .Values.connectionsMax }}
+- --connections-max={{ include "gantry-proxy.connectionsMax" . }}
 {{- with .Values.pullViaPop }}
 {{- range .groups }}
 - --pull-via-pop={{ . }}

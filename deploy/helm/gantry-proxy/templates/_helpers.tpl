@@ -20,11 +20,38 @@ app.kubernetes.io/component: proxy
 {{- .Values.advertise | default (printf "%s.%s.svc:%d" (include "gantry-proxy.name" .) .Release.Namespace (int .Values.port)) -}}
 {{- end -}}
 
+{{- /* FROM-TO, or nothing. `auto` leaves a release alone that may have anything but its Service between it and its clients. */ -}}
+{{- define "gantry-proxy.brokerPortRange" -}}
+{{- if ne (.Values.brokerPortRange | default "") "auto" -}}
+  {{- .Values.brokerPortRange | default "" -}}
+{{- else -}}
+  {{- $from := 19700 -}}
+  {{- $to := 19763 -}}
+  {{- $isDefault := and (eq .Values.service.type "ClusterIP") (not .Values.advertise) (not .Values.brokerPorts) -}}
+  {{- range .Values.extraArgs -}}
+    {{- if regexMatch "^--(advertise|broker-ports?)(=|$)" . }}{{ $isDefault = false }}{{ end -}}
+  {{- end -}}
+  {{- /* The proxy also keeps the range clear of its VIP channel, which is 2 below its port. */ -}}
+  {{- range list .Values.port (sub .Values.port 2) .Values.admin.port (.Values.grpc).port -}}
+    {{- if and (ge (int .) $from) (le (int .) $to) }}{{ $isDefault = false }}{{ end -}}
+  {{- end -}}
+  {{- if $isDefault }}{{ $from }}-{{ $to }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "gantry-proxy.connectionsMax" -}}
+{{- if ne (toString .Values.connectionsMax) "auto" -}}
+  {{- int .Values.connectionsMax -}}
+{{- else -}}
+  {{- empty (include "gantry-proxy.brokerPortRange" .) | ternary 10000 60000 -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* The ports of brokerPorts and brokerPortRange, as a JSON array. A Service cannot take a range. */ -}}
 {{- define "gantry-proxy.brokerPorts" -}}
 {{- $ports := list -}}
 {{- range .Values.brokerPorts }}{{ $ports = append $ports (int .) }}{{ end -}}
-{{- with .Values.brokerPortRange -}}
+{{- with include "gantry-proxy.brokerPortRange" . -}}
   {{- $from := splitList "-" . | first | atoi -}}
   {{- $to := splitList "-" . | last | atoi -}}
   {{- $range := untilStep $from (int (add1 $to)) 1 -}}

@@ -36,6 +36,9 @@ spec:
       ports:
         - {port: admin, protocol: TCP}
   egress:
+    {{- if not .Values.networkPolicy.rocketmqPorts }}
+    - {}
+    {{- else }}
     {{- include "gantry-proxy.egressToDns" . | nindent 4 }}
     {{- with (.Values.xds).servers }}
     - ports: # control plane
@@ -48,4 +51,5 @@ spec:
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
     {{- include "gantry-proxy.egressToNamed" .Values }}
+    {{- end }}
 {{- end }}

@@ -90,11 +90,17 @@ evaluated on first use, so one that converts a setting is safe as long as `malfo
     (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
       .filter(name, variables.settings[name] != '')
 - name: range
-  expression: variables.settings['broker-ports'].split('-').filter(port, port != '').map(port, int(port))
+  expression: >-
+    variables.settings['broker-ports'].split('-').filter(port, !(port in ['', 'auto'])).map(port, int(port))
 - name: declaredPorts
   expression: |-
     variables.applications.map(c, c.?ports.orValue([])
       .filter(p, p.?protocol.orValue('TCP') == 'TCP').map(p, int(p.?containerPort.orValue(0)))).flatten()
+# The proxy also keeps its broker ports clear of its VIP channel, which is 2 below its port.
+- name: reservedPorts
+  expression: >-
+    variables.declaredPorts + variables.portSettings.map(name, int(variables.settings[name])) +
+    [int(variables.settings.port) - 2]
 - name: conflicts
   expression: |-
     [
@@ -118,8 +124,7 @@ evaluated on first use, so one that converts a setting is safe as long as `malfo
         'capture needs a user ID that only the sidecar has; set gantry-sidecar/run-as-user' : '',
       size(variables.range) > 0 && (
         variables.range[1] - variables.range[0] < 3 ||
-        (variables.declaredPorts + variables.portSettings.map(name, int(variables.settings[name])) +
-          [int(variables.settings.port) - 2]).exists(port, variables.range[0] <= port && port <= variables.range[1])) ?
+        variables.reservedPorts.exists(port, variables.range[0] <= port && port <= variables.range[1])) ?
         'annotation gantry-sidecar/broker-ports: expected at least 4 ports that the pod does not use otherwise' : ''
     ] + variables.portSettings.map(name,
       int(variables.settings[name]) in variables.declaredPorts ||

@@ -32,6 +32,14 @@ spec:
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
           (name != 'xds-tls' || variables.settings.xds != '') &&
           (name != 'credentials' || variables.settings['grpc-port'] != '' || size(variables.popGroups) > 0))
+    - name: brokerPorts
+      expression: |-
+        variables.settings['broker-ports'] != 'auto' ? variables.settings['broker-ports'] :
+        {{- if regexMatch `"--broker-ports[="]` (toJson .Values.extraArgs) }}
+        ''
+        {{- else }}
+        variables.reservedPorts.exists(port, 19700 <= port && port <= 19763) ? '' : '19700-19763'
+        {{- end }}
     - name: args
       expression: |-
         [
@@ -41,7 +49,7 @@ spec:
           '--admin-listen=' + (variables.settings['expose-admin'] == 'true' ? ':' : '127.0.0.1:') + variables.settings['admin-port'],
           '--admin-drain-from=127.0.0.1'
         ] +
-        (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
+        (variables.brokerPorts == '' ? [] : ['--broker-ports=' + variables.brokerPorts]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +

@@ -7,3 +7,4 @@ networkPolicy:
   clients:
     - podSelector: {matchLabels: {app.kubernetes.io/name: gantry-proxy}}
   metricsNamespaces: [monitoring]
+  rocketmqPorts: [9876, 10911]

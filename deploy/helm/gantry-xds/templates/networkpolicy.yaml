@@ -30,10 +30,14 @@ spec:
       ports:
         - {port: admin, protocol: TCP}
   egress:
+    {{- if not .Values.networkPolicy.rocketmqPorts }}
+    - {}
+    {{- else }}
     {{- include "gantry-xds.egressToDns" . | nindent 4 }}
     - ports: # name servers and brokers
         {{- range .Values.networkPolicy.rocketmqPorts }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
     {{- include "gantry-xds.egressToNamed" .Values }}
+    {{- end }}
 {{- end }}

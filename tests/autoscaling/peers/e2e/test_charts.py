@@ -248,7 +248,7 @@ def test_the_network_policy_opens_just_the_servers_that_the_values_name(helm, ro
         rules = [rule for policy in of_kind(objects, "NetworkPolicy") for rule in policy["spec"]["egress"]]
         return {port["port"] for rule in rules for port in rule["ports"]}
 
-    restricted = {"networkPolicy": {"restrictEgress": True}} if role == "scaler" else {}
+    restricted = {"networkPolicy": {"restrictEgress": True} if role == "scaler" else {"rocketmqPorts": [10911]}}
     named, plain = render_role(helm, role, values | restricted), render_role(helm, role, restricted)
     assert open_ports(named) - open_ports(plain) == ports
 

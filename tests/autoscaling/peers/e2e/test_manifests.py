@@ -202,6 +202,38 @@ def test_GivenABrokerPortRange_WhenRendered_ThenClientsCanReachEveryPort(helm):
     assert [numbers[p["port"]] for p in specs["NetworkPolicy"]["ingress"][0]["ports"]] == expected
 
 
+@pytest.mark.parametrize("values, is_open", [
+    ("replicas=1", True),
+    ("istio=sidecar", True),
+    ("brokerPortRange=", False),
+    ("service.type=LoadBalancer", False),
+    ("advertise=mq.example.com:8080", False),
+    ("extraArgs={--advertise=mq.example.com:8080}", False),
+    ("extraArgs={--broker-port=a=8091}", False),
+    ("brokerPorts.a=8091", False),
+    ("admin.port=19700", False),
+    ("port=19765", False),
+])
+def test_the_proxy_opens_broker_ports_where_only_its_service_leads_to_it(helm, values, is_open):
+    rendered = documents(render(helm, "--set", f"nameServers=ns:9876,{values}", chart=PROXY_CHART))
+
+    specs = {d["kind"]: d.get("spec") for d in rendered if d["metadata"]["name"] == "gantry-proxy"}
+    arguments = specs["Deployment"]["template"]["spec"]["containers"][0]["args"]
+    assert [one for one in arguments if one.startswith("--broker-ports")] == ["--broker-ports=19700-19763"] * is_open
+    assert (set(range(19700, 19764)) <= {port["port"] for port in specs["Service"]["ports"]}) == is_open
+    assert f"--connections-max={60000 if is_open else 10000}" in arguments
+
+
+@pytest.mark.parametrize("chart", ["gantry-proxy", "gantry-xds"])
+@pytest.mark.parametrize("values, is_open", [("replicas=2", True), ("networkPolicy.rocketmqPorts={30911}", False)])
+def test_egress_is_restricted_only_where_ports_are_given(helm, chart, values, is_open):
+    rendered = documents(render(helm, "--set", f"nameServers=ns:9876,{values}", chart=PROXY_CHART.with_name(chart)))
+
+    [egress] = [d["spec"]["egress"] for d in rendered if d["kind"] == "NetworkPolicy"]
+    assert (egress == [{}]) == is_open
+    assert is_open or {port["port"] for rule in egress for port in rule["ports"]} == {53, 5353, 9876, 30911}
+
+
 # who may do what: the rights of a profile are these and no others that matter
 RIGHTS = [
     ("scaler", "list", "scaledobjects.keda.sh", True),

@@ -86,6 +86,8 @@ ACCEPTED = {
     ),
     "init containers": pod(initContainers=[container("migrate"), container("logs", restartPolicy="Always")]),
     "other ports": with_ports(8080, 8081, 9876, 9901),
+    "a default broker port": with_ports(19763),
+    "broker ports off": pod({"broker-ports": ""}),
     "a UDP port": with_ports(19876, protocol="UDP"),
     "a root pod": pod({"capture": "true"}, securityContext={"runAsUser": 0}, hostNetwork=False),
     "many containers": pod(
@@ -188,6 +190,23 @@ def test_the_policy_and_inject_give_the_same_pod_also_when_repeated(release, man
     assert injected(release, manifest, json.dumps) == by_inject
     assert injected(release, by_inject) == by_inject
     assert release.admit(by_inject)["spec"] == by_policy["spec"]
+
+
+@pytest.mark.parametrize(
+    ("manifest", "ranges"),
+    [
+        (pod(), ["19700-19763"]),
+        (pod({"broker-ports": "auto"}), ["19700-19763"]),
+        (pod({"broker-ports": "3000-3003"}), ["3000-3003"]),
+        (pod({"broker-ports": ""}), []),
+        (with_ports(19700), []),
+        (pod({"port": "19765"}), []),
+    ],
+)
+def test_broker_ports_are_open_unless_the_pod_has_another_use_for_them(release, manifest, ranges):
+    for one in (release.admit(manifest), injected(release, manifest)):
+        arguments = [argument.partition("=") for argument in sidecar_of(one)["args"]]
+        assert [value for flag, _, value in arguments if flag == "--broker-ports"] == ranges
 
 
 def test_every_annotation_has_a_case():

@@ -170,7 +170,11 @@ class ChartPod:
                 self._write(mount["mountPath"] + ("" if "subPath" in mount else f"/{key}"), decode(text))
 
     def _enforce(self, egress):
-        allowed = [f"{one['protocol'].lower()} dport {self.port(one['port'])}" for r in egress for one in r["ports"]]
+        allowed = [
+            f"{one['protocol'].lower()} dport {self.port(one['port'])}" for r in egress for one in r.get("ports", ())
+        ]
+        if {} in egress:
+            allowed = ["meta l4proto { tcp, udp }"]
         hub, family = self._site.hub.address, "ip6" if ":" in self._site.hub.address else "ip"
         rules = ["ct state established", "oif lo", "meta l4proto ipv6-icmp", *allowed]
         name_server = endpoint(hub, self._site.dns_port)
