@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "base/text_encoding.h"
 #include "cli/values.h"
 #include "kafka/config/client_properties.h"
 #include "kafka/security/tls_material.h"
@@ -58,7 +59,8 @@ Result<void> read_option_files(const KafkaOptions& options, const ConnectionOpti
     if (path.empty()) continue;
     const auto text = net::read_text_file(path);
     if (!text) return std::unexpected(text.error());
-    *content = content == &settings.kerberos.keytab ? *text : text->substr(0, text->find_last_not_of("\r\n") + 1);
+    const std::string decoded = decode_text(*text);
+    *content = content == &settings.kerberos.keytab ? *text : decoded.substr(0, decoded.find_last_not_of("\r\n") + 1);
     if (content->empty()) return fail(Errc::invalid_argument, "{} is empty", path);
     const bool is_pem =
         content == &settings.ca_pem || content == &settings.certificate_pem || content == &settings.key_pem;

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "base/letter_case.h"
+#include "base/text_encoding.h"
 #include "base/trim.h"
 #include "net/text_file.h"
 #include "triggers/manifest_trigger.h"
@@ -60,7 +61,7 @@ Result<void> add_login_files(const PrometheusLogin& login, triggers::TriggerDefi
       definition.metadata.erase(option);
     }
     if (file.name.empty()) continue;
-    auto text = net::read_text_file(file.name);
+    auto text = net::read_text_file(file.name).transform(decode_text);
     if (!text) return fail(Errc::invalid_argument, "{}: {}", file.flag, text.error().message);
     if (trimmed(*text).empty()) return fail(Errc::invalid_argument, "{}: {} is empty", file.flag, file.name);
     definition.authentication[file.parameter] = std::move(*text);

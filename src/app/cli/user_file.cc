@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "base/text_encoding.h"
 #include "base/trim.h"
 #include "cli/connection.h"
 #include "net/text_file.h"
@@ -16,7 +17,7 @@ namespace {
 constexpr std::size_t kUserFileBytesMax = 1 << 20;
 
 Result<std::string> read_one_key(const std::string& file) {
-  const auto text = net::read_text_file(file, kUserFileBytesMax);
+  const auto text = net::read_text_file(file, kUserFileBytesMax).transform(decode_text);
   if (!text) return std::unexpected(text.error());
   const std::string_view key = trimmed(*text);
   if (key.empty()) return fail(Errc::invalid_argument, "{} is empty", file);
@@ -35,7 +36,7 @@ Result<void> read_user_directory(const std::string& directory, std::vector<wire:
 }
 
 Result<void> read_user_lines(const std::string& file, std::vector<wire::Credentials>& users) {
-  const auto text = net::read_text_file(file, kUserFileBytesMax);
+  const auto text = net::read_text_file(file, kUserFileBytesMax).transform(decode_text);
   if (!text) return std::unexpected(text.error());
   auto lines = wire::parse_key_file(*text, file + ":");
   if (!lines) return std::unexpected(lines.error());

@@ -7,6 +7,7 @@
 #include <boost/json/parse.hpp>
 
 #include "base/parse_number.h"
+#include "base/text_encoding.h"
 #include "http/percent_encoding.h"
 #include "kafka/security/aws_credentials.h"
 #include "kafka/security/blocking_http.h"
@@ -55,7 +56,7 @@ http::GetOptions token_request(const ConnectionSettings& settings, bool secret_i
 }
 
 Result<std::string> read_token_file(const std::string& path) {
-  auto text = net::read_text_file(path, kTokenBytesMax);
+  auto text = net::read_text_file(path, kTokenBytesMax).transform(decode_text);
   if (!text) return fail(Errc::unauthenticated, "OAuth token file: {}", text.error().message);
   text->erase(text->find_last_not_of(" \t\r\n") + 1);
   if (text->empty()) return fail(Errc::unauthenticated, "OAuth token file {} is empty", path);

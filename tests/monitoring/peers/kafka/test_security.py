@@ -189,6 +189,8 @@ def test_password_mechanisms(broker, ca, tmp_path, mechanism):
     file.write_text(PASSWORD + "\n")
     assert_complete(gantry.lag(broker.at["SASL"], *login, GANTRY_KAFKA_PASSWORD=PASSWORD))
     assert_complete(gantry.lag(broker.at["SASLTLS"], *login, "--tls-ca", ca.certificate, "--password-file", file))
+    file.write_text(PASSWORD + "\r\n", "utf-16")  # As Windows PowerShell writes it.
+    assert_complete(gantry.lag(broker.at["SASL"], *login, "--password-file", file))
     error = gantry.lag_error(broker.at["SASL"], *login, GANTRY_KAFKA_PASSWORD="wrong-horse")
     assert "authentication failed" in error
     assert "horse" not in error
