@@ -1,10 +1,13 @@
 """Builds what `kubectl get -o json` prints, for `gantry init --workloads`."""
 
 import json
+import os
+import re
+import subprocess
 
 import yaml
 
-from . import pod_identity
+from . import gantry, pod_identity
 
 SECRET = "hunter2-in-the-environment"
 
@@ -15,9 +18,9 @@ def owned_by(owner):
 
 
 class Objects:
-    def __init__(self):
+    def __init__(self, skipped_addresses=0):
         self.items = []
-        self._pods = 0
+        self._pods = skipped_addresses
         self.add("v1", "Service", "kubernetes", "default", spec={"ports": [{"name": "https", "port": 443}]})
 
     def add(self, version, kind, name, namespace="shop", owner=None, **fields):
@@ -51,7 +54,8 @@ class Objects:
 
     def apply(self, manifests):
         """Adds the ScaledObjects of a YAML stream, in the place of those with the same name."""
-        for new in yaml.safe_load_all(manifests):
+        for written in yaml.safe_load_all(manifests):
+            new = json.loads(json.dumps(written, sort_keys=True))  # As the API server returns it.
             names = (new["kind"], new["metadata"]["name"])
             self.items = [old for old in self.items if (old["kind"], old["metadata"]["name"]) != names] + [new]
 
@@ -70,6 +74,16 @@ def objects_of(done):
     assert done.returncode == 0, done.stderr
     assert SECRET not in done.stdout + done.stderr
     return {one["metadata"]["name"]: one for one in yaml.safe_load_all(done.stdout)}
+
+
+def follow(done, containing):
+    """Runs the only command with that text which the summary offers."""
+    (command,) = (one for one in re.findall(r"  Next[^:]*: (.*)", done.stderr) if containing in one)
+    script = f'gantry() {{ "$GANTRY" "$@"; }}; {command}'
+    environment = os.environ | {"GANTRY": str(gantry.path())}
+    return subprocess.run(
+        ["sh", "-c", script], env=environment, capture_output=True, text=True, timeout=90, check=False
+    )
 
 
 def bounds_of(scaled_object):

@@ -2,12 +2,16 @@
 
 #include <fnmatch.h>
 
+#include <ranges>
+
 #include "base/escape.h"
 #include "base/list_text.h"
 #include "base/words.h"
 #include "cli/init_cluster.h"
 #include "cli/init_steps.h"
+#include "cli/init_summary.h"
 #include "cli/output.h"
+#include "init/discovery/object_update.h"
 #include "init/discovery/output_directory.h"
 #include "init/yaml_files.h"
 
@@ -15,7 +19,8 @@ namespace gantry::cli {
 namespace {
 
 constexpr std::string_view kGitOpsNote =
-    "Remove spec.replicas from the workload in Git or in its chart, or each sync undoes the scaling.";
+    "If Git or a chart sets spec.replicas, follow GitOps in the manual: a sync undoes the scaling, and only removing "
+    "the field can leave one pod.";
 
 class InitAllRun {
  public:
@@ -24,22 +29,30 @@ class InitAllRun {
       : options_(options),
         scaler_(std::move(scaler)),
         inventory_(std::move(inventory)),
-        directory_(std::move(directory)) {}
+        directory_(std::move(directory)),
+        request_(options.request) {}
 
   Result<void> run() {
-    if (std::ranges::none_of(inventory_.workloads, [this](const auto& one) { return is_selected(one.first); }))
+    const std::size_t selected = count_selected();
+    if (selected == 0)
       return fail(Errc::invalid_argument, "--workloads has no workload that --namespace and --name select");
-    init::Request request = options_.request;
+    if (lacks_scaled_objects())
+      return fail(
+          Errc::invalid_argument,
+          "--workloads has KEDA's HPAs, but no ScaledObject, so the output would lose them; list scaledobjects too");
     const auto access = cluster_.connect(workload_namespaces(options_, inventory_));
     if (!access) return std::unexpected(access.error());
-    request.access = *access;
-    const auto members = cluster_.live().read_members();
-    if (!members) return std::unexpected(cluster_.with_remedy(in_context("listing the groups", members.error())));
-    matches_ = init::match_groups(inventory_, *members, options_.kafka.selected());
-    for (const init::ObjectId& id : matched_workloads()) plan(id, request);
+    request_.access = *access;
+    if (auto matched = match_groups(); !matched) return matched;
+    rules_ = adoption_rules(options_, request_.access, cluster_.live().broker_addresses());
+    rules_.replaces_values =
+        selected == 1 && options_.names.size() == 1 && options_.names.front().find_first_of("*?[") == std::string::npos;
+    find_applied();
+    for (const init::ObjectId& id : find_workloads()) plan(id);
+    inventory_.pods = decltype(inventory_.pods)();  // The watch needs their memory.
     inspect();
     cluster_.warn_of_unreachable();
-    if (scaler_ && request.authentication.empty()) cluster_.warn(scaler_->need_of_certificates());
+    if (scaler_ && request_.authentication.empty()) cluster_.warn(scaler_->need_of_certificates());
     watch();
     return write_all();
   }
@@ -52,93 +65,173 @@ class InitAllRun {
            (options_.names.empty() || std::ranges::any_of(options_.names, fits));
   }
 
-  void list_group(const std::string& group, const std::string& reason, const init::ObjectId* id) {
-    left_out_.push_back(fmt::format("Group {} is left out: {}", group, reason));
-    left_out_.push_back("  Next: " + next_command(options_, init::arguments_for_group(inventory_, group, id)));
+  // An existing object may scale a kind that the inventory lacks.
+  std::size_t count_selected() const {
+    auto ids = std::views::keys(inventory_.workloads) | std::ranges::to<std::set>();
+    for (const auto& [target, autoscaler] : inventory_.autoscalers) {
+      if (autoscaler.has_trigger_of_gantry) ids.insert(target);
+    }
+    return std::ranges::count_if(ids, [this](const init::ObjectId& id) { return is_selected(id); });
   }
 
-  void list_workload(const init::ObjectId& id, const init::Refusal& refusal) {
+  // kubectl still prints the other kinds if it may not list one.
+  bool lacks_scaled_objects() const {
+    const auto is_object = [](const auto& one) { return one.second.id.kind == "ScaledObject"; };
+    const auto is_of_keda = [this](const auto& one) {
+      return one.second.owner_kind == "ScaledObject" && is_selected(one.first);
+    };
+    return std::ranges::none_of(inventory_.autoscalers, is_object) &&
+           std::ranges::any_of(inventory_.autoscalers, is_of_keda);
+  }
+
+  bool is_excluded(const std::string& group) const { return std::ranges::contains(options_.excluded_groups, group); }
+
+  void list_group(const std::string& group, const std::string& reason, const init::NextStep& step = {}) {
+    summary_.add_finding(fmt::format("Group {} is left out: {}", group, reason), step);
+  }
+
+  Result<void> match_groups() {
+    auto listed = cluster_.live().read_members();
+    if (!listed) return std::unexpected(cluster_.with_remedy(in_context("listing the groups", listed.error())));
+    matches_ = init::match_groups(inventory_, listed->members, options_.kafka.selected());
+    denied_ = std::move(listed->denied);
+    return {};
+  }
+
+  void find_applied() {
+    std::vector<std::string> owned;
+    for (const auto& [target, autoscaler] : inventory_.autoscalers) {
+      if (!autoscaler.has_trigger_of_gantry) continue;
+      counted_.merge(init::counted_groups(autoscaler, rules_.cluster));
+      if (!is_selected(target)) continue;
+      if (autoscaler.is_of_helm || !autoscaler.owner_kind.empty()) {
+        owned_.insert(target);
+        owned.push_back(fmt::format("{} ({})", init::to_string(autoscaler.id),
+                                    autoscaler.owner_kind.empty() ? "Helm" : autoscaler.owner_kind));
+      } else {
+        applied_.emplace(target, &autoscaler);
+      }
+    }
+    if (!owned.empty())
+      summary_.add_finding(
+          fmt::format("Not printed, because Helm or an operator owns them: {}", fmt::join(owned, ", ")));
+  }
+
+  // Returns the workloads that get an object, and lists the groups that get no trigger.
+  std::set<init::ObjectId> find_workloads() {
+    auto found = std::views::keys(applied_) | std::ranges::to<std::set>();
+    std::vector<std::string> idle;
+    std::int64_t unselected = 0;
+    for (const auto& [group, match] : matches_) {
+      if (is_excluded(group)) continue;
+      const init::ObjectId* id = match.doubt.empty() ? &*match.workloads.begin() : nullptr;
+      if (match.has_one_workload && !is_selected(*match.workloads.begin())) {
+        ++unselected;
+      } else if (id != nullptr && !owned_.contains(*id)) {
+        found.insert(*id);
+      } else if (counted_.contains(group)) {
+        continue;
+      } else if (id != nullptr) {
+        list_group(group, fmt::format("the ScaledObject of {} has an owner, which must add it", init::to_string(*id)),
+                   init::step_for_group(inventory_, group, id));
+      } else if (match.has_members) {
+        list_group(group, match.doubt, init::step_for_match(inventory_, group, match));
+      } else {
+        idle.push_back(group);
+      }
+    }
+    list_idle(idle);
+    for (const auto& [group, error] : denied_) {
+      if (!is_excluded(group) && !counted_.contains(group)) list_group(group, error.message);
+    }
+    if (unselected > 0) summary_.add_finding("Not selected: the workloads of " + plural(unselected, "group"));
+    return found;
+  }
+
+  // A group without offsets consumes nothing, such as that of Kafka Connect's workers.
+  void list_idle(const std::vector<std::string>& groups) {
+    std::vector<std::string> idle;
+    for (const auto batch : groups | std::views::chunk(init::kGroupsPerBatchMax)) {
+      const auto results = cluster_.live().have_offsets({batch.begin(), batch.end()});
+      for (const auto& [group, has_offsets] : std::views::zip(batch, results)) {
+        if (!has_offsets) list_group(group, has_offsets.error().message);
+        if (has_offsets.value_or(false)) idle.push_back(group);
+      }
+    }
+    if (idle.empty()) return;
+    init::NextStep step = init::step_for_group(inventory_, "GROUP", nullptr);
+    step.condition = "if more replicas would share its work";
+    summary_.add_finding(
+        fmt::format("Left out, because the brokers list no member (the consumers are stopped, {}): {}",
+                    options_.kafka.selected() ? "assign their own partitions as Flink does, or use KIP-1071"
+                                              : "or behind Apache's proxy",
+                    fmt::join(idle, ", ")),
+        step);
+  }
+
+  std::vector<std::string> groups_in(const init::ObjectId& id) const {
     std::vector<std::string> groups;
     for (const auto& [group, match] : matches_) {
       if (match.doubt.empty() && match.workloads.contains(id)) groups.push_back(group);
     }
-    left_out_.push_back(fmt::format("{} with group{} {} is left out: {}", init::to_string(id),
-                                    groups.size() > 1 ? "s" : "", fmt::join(groups, ", "), refusal.reason));
-    left_out_.push_back("  Next: " + next_command(options_, refusal.next_arguments, refusal.next_input));
+    return groups;
   }
 
-  // The command for a single workload prints its object, and takes all options.
-  void list_workload(const init::ObjectId& id, const Error& error) {
-    const auto match = std::ranges::find_if(
-        matches_, [&](const auto& one) { return one.second.doubt.empty() && one.second.workloads.contains(id); });
-    list_workload(id, init::Refusal{error.message, init::arguments_for_group(inventory_, match->first, &id)});
+  void list_workload(const init::ObjectId& id, const init::Refusal& refusal) {
+    const std::vector<std::string> groups = groups_in(id);
+    const std::string subject =
+        applied_.contains(id)
+            ? "keeps its object as it is"
+            : fmt::format("with group{} {} is left out", groups.size() > 1 ? "s" : "", fmt::join(groups, ", "));
+    summary_.add_finding(fmt::format("{} {}: {}", init::to_string(id), subject, refusal.reason), refusal.next);
   }
 
-  // Lists the other groups.
-  std::set<init::ObjectId> matched_workloads() {
-    std::set<init::ObjectId> matched;
-    std::vector<std::string> idle;
-    for (const auto& [group, match] : matches_) {
-      const bool is_elsewhere =
-          !match.workloads.empty() &&
-          std::ranges::none_of(match.workloads, [this](const init::ObjectId& id) { return is_selected(id); });
-      if (std::ranges::count(options_.excluded_groups, group) > 0) continue;
-      if (match.doubt.empty() && is_elsewhere) {
-        ++unselected_groups_;
-      } else if (match.doubt.empty()) {
-        matched.insert(*match.workloads.begin());
-      } else if (match.doubt == init::kNoMembers) {
-        idle.push_back(group);
-      } else {
-        list_group(group, match.doubt, match.is_owned ? &*match.workloads.begin() : nullptr);
-      }
-    }
-    if (idle.empty()) return matched;
-    left_out_.push_back(
-        fmt::format("Left out, because {} (the consumers are stopped, {}): {}", init::kNoMembers,
-                    options_.kafka.selected() ? "or use the protocol of KIP-1071" : "or behind Apache's proxy",
-                    fmt::join(idle, ", ")));
-    left_out_.push_back("  Next: " + next_command(options_, init::arguments_for_group(inventory_, "GROUP", nullptr)));
-    return matched;
-  }
-
-  void plan(const init::ObjectId& id, const init::Request& request) {
+  void plan(const init::ObjectId& id) {
     if (const auto allowed = cluster_.check_credentials(id.namespace_name); !allowed)
-      return list_workload(id, allowed.error());
-    auto earlier = directory_ ? directory_->read(id) : std::nullopt;
-    if (!earlier) return list_workload(id, earlier.error());
-    const init::AdoptionRules rules = adoption_rules(options_, request.access, cluster_.live().broker_addresses());
-    auto adoption = init::plan_adoption(inventory_, id, matches_, request, rules, std::move(*earlier));
-    if (!adoption) return list_workload(id, adoption.error());
-    if (adoption->groups.empty()) {
-      complete_.push_back(init::to_string(id));
-    } else {
-      adoptions_.emplace(id, std::move(*adoption));
+      return list_workload(id, {allowed.error().message});
+    const init::ObjectId& file = applied_.contains(id) ? file_of(*applied_.find(id)) : id;
+    auto earlier = directory_ ? directory_->read(file) : std::nullopt;
+    if (!earlier) {
+      kept_files_.insert(file);
+      // The command for a single workload prints its object instead.
+      const std::vector<std::string> groups = groups_in(id);
+      return list_workload(id,
+                           {earlier.error().message,
+                            groups.empty() ? init::NextStep() : init::step_for_group(inventory_, groups.front(), &id)});
     }
+    auto adoption = init::plan_adoption(inventory_, id, matches_, request_, rules_, std::move(*earlier));
+    if (!adoption) return list_workload(id, adoption.error());
+    if (adoption->groups.empty() && adoption->workload.applied.empty())
+      return list_workload(id, {"the triggers of its ScaledObject count these groups already"});
+    adoptions_.emplace(id, std::move(*adoption));
   }
 
-  void leave_out(const init::ObjectId& id, const std::string& group, const Error& error) {
-    init::leave_out(group, error, adoptions_.at(id).workload);
-    list_group(group, error.message, &id);
+  // No command is offered, because it would meet the same error.
+  void leave_out(const init::ObjectId& id, const std::string& group, const Error& error, bool broadcasts) {
+    init::leave_out(group, error, broadcasts, adoptions_.at(id).workload);
+    if (!counted_.contains(group)) list_group(group, error.message);
   }
 
   void inspect() {
-    std::vector<init::GroupQuery> queries;
-    for (const auto& [id, adoption] : adoptions_) std::ranges::copy(adoption.groups, std::back_inserter(queries));
-    if (queries.empty()) return;
-    std::vector<Result<init::GroupFacts>> inspected = cluster_.live().inspect(queries);
-    auto next = inspected.begin();
+    std::vector<std::pair<const init::ObjectId*, init::GroupQuery>> all;
     for (auto& [id, adoption] : adoptions_) {
-      for (const init::GroupQuery& query : adoption.groups) {
-        Result<init::GroupFacts>& facts = *next++;
-        if (facts) init::add_match(matches_.at(query.group), *facts);
-        const auto valid = facts ? cluster_.check_group(adoption.request, *facts) : std::unexpected(facts.error());
-        if (valid) {
-          adoption.workload.groups.push_back({std::move(*facts)});
-        } else {
-          leave_out(id, query.group, valid.error());
-        }
-      }
+      for (init::GroupQuery& query : std::exchange(adoption.groups, {})) all.emplace_back(&id, std::move(query));
+    }
+    for (const auto batch : all | std::views::chunk(init::kGroupsPerBatchMax)) {
+      auto inspected = cluster_.live().inspect(std::views::values(batch) | std::ranges::to<std::vector>());
+      for (auto&& [asked, facts] : std::views::zip(batch, inspected))
+        add_group(*asked.first, asked.second.group, facts);
+    }
+  }
+
+  void add_group(const init::ObjectId& id, const std::string& group, Result<init::GroupFacts>& facts) {
+    init::Adoption& adoption = adoptions_.at(id);
+    if (facts && matches_.at(group).workloads.contains(id)) init::add_match(matches_.at(group), *facts);
+    const auto valid = facts ? cluster_.check_group(adoption.request, *facts) : std::unexpected(facts.error());
+    if (valid) {
+      adoption.workload.groups.push_back({std::move(*facts)});
+    } else {
+      leave_out(id, group, valid.error(), facts && facts->broadcasts);
     }
   }
 
@@ -154,91 +247,182 @@ class InitAllRun {
         if (const Result<void>& watched = *next++; watched) {
           adoption.workload.groups.push_back(std::move(group));
         } else {
-          leave_out(id, group.facts.group, watched.error());
+          leave_out(id, group.facts.group, watched.error(), group.facts.broadcasts);
         }
       }
     }
   }
 
-  Result<void> write_one(const init::ObjectId& id, const init::Adoption& adoption) {
-    const init::Request& request = adoption.request;
-    const init::Workload& workload = adoption.workload;
-    auto proposal = init::propose_workload(request, workload);
-    if (!proposal) return std::unexpected(proposal.error());
-    proposal->shrinks_quickly |= options_.quick_scale_in;
-    if (!options_.values_file.empty() && !values_)
-      values_ = values_text(options_, request, workload, *proposal, warnings_);
-    std::vector<std::string> notes = watch_notes(options_, workload);
-    notes.emplace_back(kGitOpsNote);
-    for (const std::string& warning : proposal->warnings) notes.push_back(std::string(init::kWarningMark) + warning);
-    const std::string manifest = init::manifest_yaml(request, workload, *proposal, notes);
-    if (auto saved = directory_ ? directory_->write(id, manifest) : Result<void>(); !saved) return saved;
+  // A file is named after its workload, unless the inventory lacks that or it has several objects.
+  const init::ObjectId& file_of(const std::pair<const init::ObjectId, const init::KubeAutoscaler*>& applied) const {
+    const auto& [target, object] = applied;
+    return inventory_.workloads.contains(target) && applied_.lower_bound(target)->second == object ? target
+                                                                                                   : object->id;
+  }
+
+  Result<void> emit(const init::ObjectId& file, const std::string& manifest) {
+    if (auto saved = directory_ ? directory_->write(file, manifest) : Result<void>(); !saved) return saved;
     if (!directory_) stream_ += "---\n" + manifest;
-    std::vector<std::string> groups;
-    groups.reserve(workload.groups.size());
-    for (const init::WatchedGroup& group : workload.groups) groups.push_back(group.facts.group);
-    written_.push_back(fmt::format("{}: {} to {} replicas for {}{}", init::to_string(id), proposal->min_replicas.value,
-                                   proposal->max_replicas.value, list_text(groups),
-                                   proposal->warnings.empty() ? "" : "; see the warnings above its object"));
+    ++written_;
     return {};
   }
 
-  std::vector<std::string> summary() const {
-    std::vector<std::string> lines = written_;
-    std::ranges::copy(left_out_, std::back_inserter(lines));
-    if (!complete_.empty())
-      lines.push_back(fmt::format("Unchanged, because each group has a trigger: {}", fmt::join(complete_, ", ")));
-    if (unselected_groups_ > 0)
-      lines.push_back(fmt::format("Not selected: the workloads of {}", plural(unselected_groups_, "group")));
-    for (const std::string& warning : warnings_) lines.push_back(std::string(init::kWarningMark) + warning);
-    if (!written_.empty()) {
-      lines.push_back(fmt::format("Wrote {}{}. {}", plural(std::ssize(written_), "ScaledObject"),
-                                  directory_ ? " to " + options_.output_directory : "", kGitOpsNote));
+  void keep_values(const init::Adoption& adoption, const init::WorkloadProposal& proposal) {
+    if (!options_.values_file.empty() && !values_ && !adoption.workload.groups.empty())
+      values_ = values_text(options_, adoption.request, adoption.workload, proposal, warnings_);
+  }
+
+  void list_minimum(const init::ObjectId& id, const init::Workload& workload, const init::Reasoned<std::int32_t>& min) {
+    const std::optional<std::int32_t> asked = options_.request.min_replicas;
+    const std::int32_t lowest = std::max(1, asked.value_or(1));
+    const std::string name = init::to_string(id);
+    if (min.value > lowest && !workload.hpa && !workload.scaled_object) {
+      init::NextStep step = init::step_for_workload(id, fmt::format(" --min-replicas {}", lowest));
+      step.condition = "if it can run with fewer";
+      summary_.add_finding(fmt::format("{} stays pinned at {} replicas{} ({})", name, min.value,
+                                       asked ? ", so --min-replicas is not applied" : "", min.reason),
+                           step);
+    } else if (asked && min.value != asked) {
+      summary_.add_finding(fmt::format("--min-replicas is not applied to {} ({})", name, min.reason));
     }
-    return lines;
+  }
+
+  Result<void> write_new(const init::ObjectId& id, const init::Adoption& adoption) {
+    const init::Workload& workload = adoption.workload;
+    auto proposal = init::propose_workload(adoption.request, workload);
+    if (!proposal) return std::unexpected(proposal.error());
+    proposal->shrinks_quickly |= options_.quick_scale_in;
+    keep_values(adoption, *proposal);
+    std::vector<std::string> notes = watch_notes(options_, workload);
+    notes.emplace_back(kGitOpsNote);
+    for (const std::string& warning : proposal->warnings) notes.push_back(std::string(init::kWarningMark) + warning);
+    if (auto saved = emit(id, init::manifest_yaml(adoption.request, workload, *proposal, notes)); !saved) return saved;
+    const auto name_of = [](const init::WatchedGroup& group) { return group.facts.group; };
+    summary_.add_object(
+        fmt::format("{}: {} to {} replicas for {}{}", init::to_string(id), proposal->min_replicas.value,
+                    proposal->max_replicas.value,
+                    list_text(workload.groups | std::views::transform(name_of) | std::ranges::to<std::vector>()),
+                    proposal->warnings.empty() ? "" : "; see the warnings above its object"));
+    list_minimum(id, workload, proposal->min_replicas);
+    has_new_objects_ = true;
+    return {};
+  }
+
+  // Nothing that a watch or a moment decides may enter the text of an unchanged object.
+  Result<void> write_update(const init::ObjectId& id, const init::Adoption& adoption) {
+    const init::Workload& workload = adoption.workload;
+    const auto update = init::update_object(adoption.request, workload, rules_, cluster_.sources());
+    if (!update) return std::unexpected(update.error());
+    keep_values(adoption, {});
+    const auto& applied = *applied_.find(id);
+    std::vector<std::string> notes;
+    if (directory_ && (!update->changes.empty() || workload.applied != applied.second->json))
+      notes.push_back(init::pending_note(*applied.second));
+    if (auto saved = emit(file_of(applied), init::updated_manifest_yaml(update->yaml, notes)); !saved) return saved;
+    const std::string name = init::to_string(id);
+    if (update->changes.empty()) {
+      unchanged_.push_back(name);
+    } else {
+      summary_.add_object(fmt::format("{}: {} to {} replicas; updated for {}", name, update->min_replicas,
+                                      update->max_replicas, fmt::join(update->changes, ", ")));
+    }
+    for (const std::string& warning : update->warnings)
+      summary_.add_finding(fmt::format("{}{}: {}", init::kWarningMark, name, warning));
+    for (const std::string& flag : update->unapplied_flags) summary_.add_unapplied(flag, id);
+    if (update->min_replicas > 1 && update->min_replicas == workload.replicas && !workload.pin.empty()) {
+      init::NextStep step = init::step_for_workload(id, " --min-replicas 1");
+      step.condition = "if it can run with fewer";
+      step.repeats_options = false;
+      summary_.add_finding(
+          fmt::format("{} stays at its minimum of {} replicas, and {}", name, update->min_replicas, workload.pin),
+          step);
+    }
+    return {};
+  }
+
+  // An existing object that is missing from the output could be pruned, so no other error keeps it out.
+  Result<void> write_unchanged(const init::ObjectId& id) {
+    for (auto [entry, last] = applied_.equal_range(id); entry != last; ++entry) {
+      if (kept_files_.contains(file_of(*entry))) continue;
+      const auto object = init::read_applied_object(entry->second->json, "");
+      if (!object) return fail(Errc::unavailable, "{} cannot be read", init::to_string(entry->second->id));
+      if (auto saved = emit(file_of(*entry), init::updated_manifest_yaml(object->yaml(), {})); !saved) return saved;
+      for (const std::string& warning : init::warnings_of_secrets(object->triggers()))
+        summary_.add_finding(fmt::format("{}{}: {}", init::kWarningMark, init::to_string(id), warning));
+    }
+    return {};
+  }
+
+  // Fails only if the output is incomplete.
+  Result<void> write_one(const init::ObjectId& id) {
+    Result<void> done;
+    if (const auto found = adoptions_.find(id); found != adoptions_.end()) {
+      const init::Workload& workload = found->second.workload;
+      if (!workload.applied.empty() || !workload.groups.empty()) {
+        done = workload.applied.empty() ? write_new(id, found->second) : write_update(id, found->second);
+        if (done) return {};
+        list_workload(id, {done.error().message});
+      }
+    }
+    if (done || done.error().code != Errc::unavailable) done = write_unchanged(id);
+    return done || done.error().code == Errc::already_exists ? Result<void>() : done;
+  }
+
+  void print_summary() {
+    if (!unchanged_.empty()) summary_.add_object(fmt::format("Unchanged: {}", fmt::join(unchanged_, ", ")));
+    for (const std::string& line : summary_.lines()) print_error(escape_line(line));
+    for (const std::string& warning : warnings_) print_error(escape_line(std::string(init::kWarningMark) + warning));
+    if (written_ == 0) return;
+    print_error(escape_line(fmt::format("Wrote {}{}.{}{}", plural(written_, "ScaledObject"),
+                                        directory_ ? " to " + options_.output_directory : "",
+                                        has_new_objects_ ? " " : "", has_new_objects_ ? kGitOpsNote : "")));
   }
 
   Result<void> write_all() {
+    auto ids = std::views::keys(applied_) | std::ranges::to<std::set>();
+    ids.insert_range(std::views::keys(adoptions_));
     Result<void> saved;
-    for (const auto& [id, adoption] : adoptions_) {
-      const Result<void> done = adoption.workload.groups.empty() ? Result<void>() : write_one(id, adoption);
-      if (!done) list_workload(id, done.error());
-      if (!done && done.error().code == Errc::unavailable) saved = done;
+    for (const init::ObjectId& id : ids) {
+      if (auto done = write_one(id); !done) saved = std::move(done);
+      adoptions_.erase(id);
     }
-    if (const auto listed = directory_ && !written_.empty() ? directory_->write_kustomization() : Result<void>();
-        !listed) {
+    if (const auto listed = directory_ && written_ > 0 ? directory_->write_kustomization() : Result<void>(); !listed) {
       if (listed.error().code != Errc::already_exists) saved = listed;
       cluster_.warn(listed.error().message + "; add any new files to it");
     }
     if (values_ && saved) saved = *values_ ? write_values(options_, **values_) : std::unexpected(values_->error());
-    std::string comments;
-    for (const std::string& line : summary()) {
-      // On a terminal the stream's comments show them.
-      if (stream_.empty() || isatty(STDOUT_FILENO) == 0) print_error(escape_line(line));
-      comments += fmt::format("# {}\n", escape_line(line));
-    }
-    if (auto printed = stream_.empty() ? Result<void>() : print_manifests(comments + stream_); !printed) return printed;
-    if (!saved || !written_.empty() || !complete_.empty()) return saved;
+    if (auto printed = print_manifests(stream_); !printed) return printed;
+    print_summary();
+    if (!saved || written_ > 0 || !applied_.empty() || !owned_.empty()) return saved;
     return fail(Errc::not_found, "no ScaledObject was written{}",
-                matches_.empty() ? ": the cluster has no groups" : "");
+                matches_.empty() && denied_.empty() ? ": the cluster has no groups" : "");
   }
 
   const InitOptions& options_;
   std::optional<InstalledScaler> scaler_;
   init::Inventory inventory_;
   std::optional<init::OutputDirectory> directory_;
+  init::Request request_;
+  init::AdoptionRules rules_;
   std::vector<std::string> warnings_;  // that concern every object
   InitCluster cluster_{options_, scaler_, warnings_};
   init::GroupMatches matches_;
+  std::map<std::string, Error> denied_;
+
+  // About the ScaledObjects that have Gantry's triggers.
+  std::multimap<init::ObjectId, const init::KubeAutoscaler*> applied_;  // the selected ones, by their target
+  std::set<init::ObjectId> owned_;  // the targets of the selected ones that are not printed
+  std::set<std::string> counted_;   // this cluster's groups that have a trigger in any of them
+
   std::map<init::ObjectId, init::Adoption> adoptions_;
+  std::set<init::ObjectId> kept_files_;  // of the directory, which were edited or cannot be read
   std::optional<Result<std::string>> values_;
   std::string stream_;
 
-  // For the summary.
-  std::vector<std::string> written_;
-  std::vector<std::string> left_out_;
-  std::vector<std::string> complete_;
-  std::int64_t unselected_groups_ = 0;
+  InitSummary summary_{options_, inventory_, scaler_.has_value()};
+  std::vector<std::string> unchanged_;
+  std::int64_t written_ = 0;
+  bool has_new_objects_ = false;
 };
 
 }  // namespace

@@ -3,9 +3,11 @@
 #include "base/escape.h"
 #include "cli/init_cluster.h"
 #include "cli/init_steps.h"
+#include "cli/init_summary.h"
 #include "cli/output.h"
 #include "cli/values.h"
 #include "init/cluster_hpas.h"
+#include "init/discovery/object_update.h"
 #include "init/saving.h"
 #include "init/yaml_files.h"
 #include "policy_file/policies.h"
@@ -51,6 +53,7 @@ class InitRun {
 
   Result<void> inspect() {
     if (auto read = options_.hpa_file.empty() ? find_hpa() : read_hpa(); !read) return read;
+    find_applied();
     find_replicas();
     if (auto connected = connect({request_.namespace_.empty() ? "default" : request_.namespace_}); !connected)
       return connected;
@@ -58,6 +61,7 @@ class InitRun {
       request_.access.credentials = "kafka";
     if (auto inspected = inspect_named_groups(); !inspected) return inspected;
     add_siblings();
+    rules_ = adoption_rules(options_, request_.access, cluster_.live().broker_addresses());
     return {};
   }
 
@@ -68,18 +72,18 @@ class InitRun {
     const auto members = cluster_.live().read_members();
     if (!members && request_.name.empty())
       return std::unexpected(cluster_.with_remedy(in_context("listing the groups", members.error())));
-    if (members) matches_ = init::match_groups(*inventory, *members, options_.kafka.selected());
+    if (members) matches_ = init::match_groups(*inventory, members->members, options_.kafka.selected());
     const auto id = init::find_workload(*inventory, matches_, request_, options_.groups.front());
     if (!id) return std::unexpected(id.error());
     if (auto allowed = cluster_.check_credentials(id->namespace_name); !allowed) return allowed;
-    const init::AdoptionRules rules = adoption_rules(options_, request_.access, cluster_.live().broker_addresses());
-    auto adoption = init::plan_adoption(*inventory, *id, matches_, request_, rules, std::nullopt);
+    rules_ = adoption_rules(options_, request_.access, cluster_.live().broker_addresses());
+    auto adoption = init::plan_adoption(*inventory, *id, matches_, request_, rules_, std::nullopt);
     if (!adoption) {
       const init::Refusal& refusal = adoption.error();
       return fail(Errc::invalid_argument, "{}: {}{}", init::to_string(*id), refusal.reason,
-                  refusal.next_input.empty()
+                  refusal.next.input.empty()
                       ? ""
-                      : "; run " + next_command(options_, refusal.next_arguments, refusal.next_input));
+                      : "; run " + next_command(options_, *inventory, scaler_.has_value(), refusal.next));
     }
     request_ = std::move(adoption->request);
     workload_ = std::move(adoption->workload);
@@ -91,7 +95,7 @@ class InitRun {
         warn(fmt::format("group {} seems to run in {}", group, init::to_string(*match->second.workloads.begin())));
     }
     std::erase_if(adoption->groups,
-                  [&](const init::GroupQuery& one) { return rules.named_groups.contains(one.group); });
+                  [&](const init::GroupQuery& one) { return rules_.named_groups.contains(one.group); });
     add_found_groups(adoption->groups);
     return {};
   }
@@ -138,6 +142,19 @@ class InitRun {
     return {};
   }
 
+  // Applying a new object would undo the user's edits of the existing one.
+  void find_applied() {
+    if (!scaler_ || workload_.scaled_object || !options_.hpa_file.empty() || request_.hpa ||
+        request_.namespace_.empty())
+      return;
+    const auto found = init::find_cluster_object(request_);
+    if (!found && found.error().code != Errc::not_found)
+      warn("if the workload has a ScaledObject, pass --workloads to keep its values: " + found.error().message);
+    if (!found || !*found) return;
+    workload_.hpa.reset();  // It is KEDA's.
+    init::start_from(**found, workload_);
+  }
+
   void find_replicas() {
     if (!scaler_ || request_.namespace_.empty()) return;
     const auto replicas = init::find_cluster_replicas(request_);
@@ -177,6 +194,7 @@ class InitRun {
     for (const std::string& name : options_.groups) queries.push_back({name, topics_of(name)});
     std::vector<Result<init::GroupFacts>> all = inspect_groups(queries);
     for (std::size_t i = 0; i < all.size(); ++i) {
+      if (all[i] && all[i]->broadcasts) all[i] = fail(Errc::unimplemented, "{}", lag::kBroadcasts);
       if (!all[i])
         return std::unexpected(cluster_.with_remedy(in_context("group " + queries[i].group, all[i].error())));
       workload_.groups.push_back({std::move(*all[i])});
@@ -191,9 +209,10 @@ class InitRun {
       workload_.unchecked = members.error().message;
       return;
     }
+    if (!members->denied.empty()) workload_.unchecked = members->first_denial().message;
     std::vector<init::GroupQuery> found;
     const std::set<std::string> named(options_.groups.begin(), options_.groups.end());
-    for (const init::Sibling& sibling : find_siblings(init::processes_of(*members), named)) {
+    for (const init::Sibling& sibling : find_siblings(init::processes_of(members->members), named)) {
       if (workload_.left_out.contains(sibling.group)) continue;
       if (!sibling.doubt.empty()) {
         workload_.left_out[sibling.group] = sibling.doubt + "; if this workload runs it, add it with -g";
@@ -214,12 +233,14 @@ class InitRun {
       if (const auto valid = all[i] ? cluster_.check_group(request, *all[i]) : std::unexpected(all[i].error()); valid) {
         workload_.groups.push_back({.facts = std::move(*all[i]), .is_named = false});
       } else {
-        init::leave_out(queries[i].group, valid.error(), workload_);
+        init::leave_out(queries[i].group, valid.error(), all[i] && all[i]->broadcasts, workload_);
       }
     }
   }
 
+  // For an existing object, only the groups and the warnings are set, and `updated_` gets its text.
   Result<init::WorkloadProposal> checked_proposal() {
+    if (!workload_.applied.empty()) return checked_update();
     auto proposal = init::propose_workload(request_, workload_);
     if (!proposal) return proposal;
     proposal->shrinks_quickly = options_.quick_scale_in;
@@ -229,6 +250,34 @@ class InitRun {
       if (const auto valid = cluster_.check_trigger(request_, group); !valid) return std::unexpected(valid.error());
     }
     return proposal;
+  }
+
+  Result<init::WorkloadProposal> checked_update() {
+    auto update = init::update_object(request_, workload_, rules_, cluster_.sources());
+    if (!update) return std::unexpected(update.error());
+    for (const init::Proposal& group : update->groups) {
+      if (const auto valid = cluster_.check_trigger(request_, group); !valid) return std::unexpected(valid.error());
+    }
+    init::WorkloadProposal proposal;
+    proposal.groups = std::move(update->groups);
+    proposal.warnings = std::move(update->warnings);
+    updated_ = std::move(update->yaml);
+    changes_ = std::move(update->changes);
+    return proposal;
+  }
+
+  // The manifest with only the first group's trigger. Empty if an existing object has no delay target for it.
+  std::string manifest_to_simulate(init::WorkloadProposal proposal) const {
+    proposal.groups.resize(1);
+    if (workload_.scaled_object && workload_.scaled_object->groups.empty()) proposal.kept_triggers.clear();
+    if (workload_.applied.empty()) return init::manifest_yaml(request_, workload_, proposal, {});
+    init::AppliedObject object = init::read_applied_object(updated_, "").value_or(init::AppliedObject());
+    std::erase_if(object.trigger_nodes(), [&](const yaml::Node& node) {
+      const kube::Trigger trigger = init::trigger_in(node);
+      return !init::counts_group(trigger, rules_.cluster, workload_.groups.front().facts.group) ||
+             !trigger.metadata.contains("targetDelaySeconds");
+    });
+    return object.trigger_nodes().empty() ? "" : object.yaml();
   }
 
   Result<void> read_load(const init::GroupFacts& facts) {
@@ -264,13 +313,15 @@ class InitRun {
   }
 
   // The simulator models one group. Its policy is read from the text, so it is exactly what is printed.
-  Result<void> add_saving(init::WorkloadProposal proposal, std::vector<std::string>& notes) const {
+  Result<void> add_saving(const init::WorkloadProposal& proposal, std::vector<std::string>& notes) const {
     const init::WatchedGroup& group = workload_.groups.front();
     if (proposal.groups.size() > 1) notes.push_back("The simulation covers only group " + group.facts.group);
-    proposal.groups.resize(1);
-    if (workload_.scaled_object && workload_.scaled_object->groups.empty()) proposal.kept_triggers.clear();
-    const auto policies = policy_file::read_policies(init::manifest_yaml(request_, workload_, proposal, {}),
-                                                     "the manifest", cluster_.sources(), {});
+    const std::string manifest = manifest_to_simulate(proposal);
+    if (manifest.empty()) {
+      notes.emplace_back("Not simulated: the group's trigger has no delay target; set --target-delay");
+      return {};
+    }
+    const auto policies = policy_file::read_policies(manifest, "the manifest", cluster_.sources(), {});
     if (!policies) return std::unexpected(policies.error());
     std::ranges::copy(load_notes_, std::back_inserter(notes));
     std::ranges::move(init::describe_saving(policies->policies.front().policy, *load_, group.facts, group.measured,
@@ -291,6 +342,9 @@ class InitRun {
     std::vector<std::string> notes = watch_notes(options_, workload_);
     if (!request_.replicas && !workload_.replicas && workload_.groups.front().facts.consumers > 1)
       notes.emplace_back("ASSUMED: all consumers belong to this workload; pass --replicas to check that");
+    if (!workload_.applied.empty())
+      notes.push_back(changes_.empty() ? "The object is unchanged"
+                                       : fmt::format("Updated for {}", fmt::join(changes_, ", ")));
     if (auto added = load_ ? add_saving(*proposal, notes) : Result<void>(); !added) return added;
     if (auto written = options_.values_file.empty() ? Result<void>() : save_values(*proposal); !written) return written;
     std::ranges::copy(proposal->warnings, std::back_inserter(warnings_));
@@ -299,7 +353,8 @@ class InitRun {
     if (isatty(STDOUT_FILENO) == 0) {
       for (const std::string& note : notes) print_error(escape_line(note));
     }
-    return print_manifests(init::manifest_yaml(request_, workload_, *proposal, notes));
+    return print_manifests(workload_.applied.empty() ? init::manifest_yaml(request_, workload_, *proposal, notes)
+                                                     : init::updated_manifest_yaml(updated_, notes));
   }
 
   const InitOptions& options_;
@@ -309,6 +364,9 @@ class InitRun {
   InitCluster cluster_{options_, scaler_, warnings_};
   init::Workload workload_;
   init::GroupMatches matches_;  // with --workloads
+  init::AdoptionRules rules_;
+  std::string updated_;  // the existing object, with these changes
+  std::vector<std::string> changes_;
   std::optional<timeseries::Series> load_;
   std::vector<std::string> load_notes_;
 };

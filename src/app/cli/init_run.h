@@ -28,6 +28,10 @@ struct InitOptions {
   bool quick_scale_in = false;
   PrometheusOptions prometheus;
   init::Request request;  // without `access`
+
+  // For printed commands. Each text is ready for a shell, and starts with a space.
+  std::map<std::string, std::string> given;  // the options on the command line, by their long flag
+  std::string connection_arguments;          // those that reach the cluster and the scaler
 };
 
 Result<void> run_init(const InitOptions& options);

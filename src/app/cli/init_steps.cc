@@ -7,12 +7,13 @@
 #include "base/duration.h"
 #include "base/escape.h"
 #include "base/list_text.h"
-#include "base/shell_word.h"
+#include "base/text_encoding.h"
 #include "base/words.h"
 #include "cli/output.h"
 #include "init/cluster_watch.h"
 #include "init/values_merge.h"
 #include "init/yaml_files.h"
+#include "net/output_file.h"
 #include "net/text_file.h"
 
 namespace gantry::cli {
@@ -20,6 +21,35 @@ namespace {
 
 std::string watch_text(const InitOptions& options) {
   return duration_text(std::chrono::duration<double>(options.watch).count());
+}
+
+std::vector<init::TriggerEdit> trigger_edits(const InitOptions& options, const init::ClusterAccess& access) {
+  const init::Request& request = options.request;
+  std::vector<init::TriggerEdit> edits;
+  const auto add = [&](init::TriggerEdit edit) {
+    if (options.given.contains(edit.flag)) edits.push_back(std::move(edit));
+  };
+  const auto add_option = [&](const char* flag, const char* option, const auto& value) {
+    add({flag, {"metadata", option}, fmt::format("{}", value)});
+  };
+  add_option("--target-delay", "targetDelaySeconds", static_cast<double>(request.target_delay_ms.value_or(0)) / 1'000);
+  add_option("--capacity", "replicaCapacity", request.capacity.value_or(0));
+  add_option("--consumers-per-replica", "consumersPerReplica", request.consumers_per_replica.value_or(1));
+  add_option("--scaler-address", "scalerAddress", request.scaler_address);
+  add({"--offset-reset-policy", {"metadata", "offsetResetPolicy"}, request.offset_reset_policy, "latest", "kafka"});
+  const bool is_cluster_wide = request.is_cluster_authentication;
+  const char* flag = is_cluster_wide ? "--cluster-trigger-authentication" : "--trigger-authentication";
+  add({flag, {"authenticationRef", "name"}, request.authentication});
+  add({flag,
+       {"authenticationRef", "kind"},
+       is_cluster_wide ? "ClusterTriggerAuthentication" : "TriggerAuthentication",
+       "TriggerAuthentication"});
+  // With --all, these say how to read all groups, and a trigger may have a login of its own.
+  if (options.all) return edits;
+  add_option("--in-cluster-address", options.kafka.selected() ? "bootstrapServers" : "nameServers", access.addresses);
+  add_option("--credentials", "credentials", access.credentials);
+  add_option("--tls", "tls", "enable");
+  return edits;
 }
 
 }  // namespace
@@ -32,9 +62,9 @@ Result<init::Inventory> read_workloads(const InitOptions& options) {
     return fail(Errc::invalid_argument, "--workloads: {}: cannot be opened: {}", name,
                 std::generic_category().message(errno));
   }
+  const bool lacks_input = name == "-" && std::cin.peek() == std::char_traits<char>::eof();
   auto inventory = init::read_inventory(name == "-" ? std::cin : file);
   if (inventory) return inventory;
-  const bool lacks_input = name == "-" && inventory.error().message == "is empty";
   return fail(Errc::invalid_argument, "--workloads: {}: {}{}", name == "-" ? "standard input" : name,
               inventory.error().message, lacks_input ? "; kubectl exec passes it on only with -i" : "");
 }
@@ -53,23 +83,10 @@ init::AdoptionRules adoption_rules(const InitOptions& options, const init::Clust
   return {.cluster = {is_kafka, fmt::format("{},{},{}", access.addresses, used, fmt::join(broker_addresses, ","))},
           .takes_over = options.take_over,
           .is_one_of_many = options.all,
+          .replaces_values = !options.all,
+          .edits = trigger_edits(options, access),
           .named_groups = {options.groups.begin(), options.groups.end()},
           .excluded_groups = {options.excluded_groups.begin(), options.excluded_groups.end()}};
-}
-
-std::string next_command(const InitOptions& options, const std::string& arguments, const std::string& input) {
-  std::string command = input.empty() ? "gantry init" : input + " | gantry init";
-  const auto add = [&command](std::string_view flag, const std::string& value) {
-    if (!value.empty()) command += fmt::format(" {} {}", flag, as_shell_word(value));
-  };
-  add("--namesrv", options.kafka.selected() ? "" : options.connection.name_servers);
-  add("--bootstrap-server", options.kafka.bootstrap_servers);
-  add("--command-config", options.kafka.command_config);
-  add("--in-cluster-address", options.in_cluster_address);
-  add("--credentials", options.credentials);
-  add("--tls-ca", options.connection.ca_file);
-  if (options.connection.tls) command += " --tls";
-  return command + " " + arguments;
 }
 
 std::vector<Result<void>> watch_groups(
@@ -81,15 +98,16 @@ std::vector<Result<void>> watch_groups(
   std::set<std::string> names;
   for (const auto& [given, group] : groups) {
     const init::Request request = group->is_named ? *given : init::request_for_found_groups(*given);
-    watches.emplace_back(group->facts, init::consumers_per_replica(request, group->facts), request.replicas);
+    const int per_replica = init::consumers_per_replica(request, group->facts);
     names.insert(group->facts.group);
+    watches.emplace_back(std::move(group->facts), per_replica, request.replicas);
   }
   print_error(escape_line(
       fmt::format("watching group{} {} for {}", names.size() > 1 ? "s" : "", list_text(names), watch_text(options))));
   std::vector<Result<void>> results = init::watch_groups(cluster, watches, options.watch);
   for (std::size_t i = 0; i < watches.size(); ++i) {
-    groups[i].second->facts = watches[i].facts();
     groups[i].second->measured = watches[i].measurements();
+    groups[i].second->facts = std::move(watches[i]).take_facts();
   }
   return results;
 }
@@ -103,8 +121,10 @@ std::vector<std::string> watch_notes(const InitOptions& options, const init::Wor
                                    facts.consumers ? plural(*facts.consumers, "consumer") : "consumers unknown");
     text += measured.arrival_rate ? fmt::format(", {:.1f} messages a second", *measured.arrival_rate)
                                   : ", arrival rate unknown";
-    text += measured.commit_interval_s ? fmt::format(", a commit every {} s", *measured.commit_interval_s)
-                                       : ", commit interval unknown";
+    text += measured.commit_interval_s
+                ? fmt::format(", a commit {}every {} s", measured.may_commit_sooner ? "at least " : "",
+                              *measured.commit_interval_s)
+                : ", commit interval unknown";
     notes.push_back(std::move(text));
   }
   return notes;
@@ -115,7 +135,9 @@ Result<std::string> values_text(const InitOptions& options, const init::Request&
                                 std::vector<std::string>& warnings) {
   const std::string& path = options.values_file;
   std::error_code missing;
-  const auto existing = std::filesystem::is_regular_file(path, missing) ? net::read_text_file(path) : std::string();
+  const auto existing = std::filesystem::is_regular_file(path, missing)
+                            ? net::read_text_file(path).transform(decode_text)
+                            : std::string();
   if (!existing) return std::unexpected(in_context("--values", existing.error()));
   const std::string& credentials = request.access.credentials;
   if (options.credentials.empty() && !credentials.empty() && existing->contains("gantry-" + credentials)) {
@@ -131,11 +153,15 @@ Result<std::string> values_text(const InitOptions& options, const init::Request&
 }
 
 Result<void> write_values(const InitOptions& options, const std::string& text) {
-  std::ofstream file(options.values_file);
-  file << text;
-  file.close();
-  if (file) return {};
-  return fail(Errc::unavailable, "cannot write {}: {}", options.values_file, std::generic_category().message(errno));
+  const ConnectionOptions& connection = options.connection;
+  const KafkaOptions& kafka = options.kafka;
+  std::vector<std::string> inputs{
+      options.workloads_file,      options.hpa_file,    options.scaled_object_file, connection.ca_file,
+      connection.certificate_file, connection.key_file, kafka.command_config,       kafka.password_file,
+      kafka.key_password_file,     kafka.oauth_ca_file, kafka.keytab_file,          kafka.kerberos_config_file,
+      kafka.settings.token_file};
+  inputs.append_range(options.prometheus.login.files());
+  return net::write_output_file(options.values_file, text, inputs);
 }
 
 Result<void> print_manifests(const std::string& text) {

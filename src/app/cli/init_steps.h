@@ -16,9 +16,6 @@ std::vector<std::string> workload_namespaces(const InitOptions& options, const i
 init::AdoptionRules adoption_rules(const InitOptions& options, const init::ClusterAccess& access,
                                    const std::set<std::string>& broker_addresses);
 
-// A command for the same cluster. It has no secret.
-std::string next_command(const InitOptions& options, const std::string& arguments, const std::string& input = "");
-
 // Adds the measurements of --watch to each group. Returns one result for each; it fails if the group broadcasts.
 std::vector<Result<void>> watch_groups(const InitOptions& options, init::LiveCluster& cluster,
                                        const std::vector<std::pair<const init::Request*, init::WatchedGroup*>>& groups);

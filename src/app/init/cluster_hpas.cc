@@ -44,6 +44,21 @@ Result<std::vector<ExistingHpa>> find_cluster_hpas(const Request& request) {
   return hpas;
 }
 
+Result<std::optional<KubeAutoscaler>> find_cluster_object(const Request& request) {
+  auto access = kube_api::in_cluster();
+  if (!access) return std::unexpected(access.error());
+  boost::asio::io_context io(1);
+  kube_api::Client client(io, std::move(*access));
+  Inventory inventory;
+  const auto keep = [&](boost::json::object& item) { std::ignore = add_to_inventory(std::move(item), inventory); };
+  const std::string path = fmt::format("/apis/keda.sh/v1alpha1/namespaces/{}/scaledobjects", request.namespace_);
+  const auto listed = run_blocking(io, client.list(path, {}, [&] { inventory = {}; }, keep));
+  if (!listed) return std::unexpected(listed.error());
+  const auto found = inventory.autoscalers.find({request.namespace_, request.name, request.kind});
+  if (found == inventory.autoscalers.end() || !found->second.has_trigger_of_gantry) return std::nullopt;
+  return found->second;
+}
+
 Result<std::int32_t> find_cluster_replicas(const Request& request) {
   auto access = kube_api::in_cluster();
   if (!access) return fail(Errc::unavailable, "{}", access.error().message);

@@ -1,6 +1,7 @@
 #include "init/cluster_watch.h"
 
 #include <algorithm>
+#include <ranges>
 #include <thread>
 
 namespace gantry::init {
@@ -41,10 +42,13 @@ std::vector<Result<void>> watch_groups(LiveCluster& cluster, std::vector<GroupWa
   const Clock::time_point start = Clock::now();
   const Clock::time_point end = start + duration;
   for (auto round = start; std::ranges::any_of(results, is_watched); round = Clock::now()) {
-    const std::vector<TimedReadings> read = cluster.read(groups);
-    for (std::size_t i = 0; i < watches.size(); ++i) {
-      const auto at = std::chrono::round<std::chrono::milliseconds>(read[i].started_at - start);
-      if (results[i]) results[i] = watches[i].add(read[i].readings, at);
+    std::size_t i = 0;
+    for (const auto batch : groups | std::views::chunk(kGroupsPerBatchMax)) {
+      for (const TimedReadings& read : cluster.read({batch.begin(), batch.end()})) {
+        const auto at = std::chrono::round<std::chrono::milliseconds>(read.started_at - start);
+        if (results[i]) results[i] = watches[i].add(read.readings, at);
+        ++i;
+      }
     }
     if (Clock::now() >= end) break;
     std::this_thread::sleep_until(std::min<Clock::time_point>(round + interval, end));

@@ -42,6 +42,7 @@ struct GroupFacts {
   std::vector<std::string> warnings;
   std::optional<std::int32_t> members_per_pod{};  // that do the main work; empty: the pods were not matched
 
+  bool broadcasts = false;              // RocketMQ: then no other fact is known, not even a topic
   std::set<std::string> brokers;        // RocketMQ: the names of those that hold the topics
   bool starts_at_first_offset = false;  // RocketMQ: the consumers report CONSUME_FROM_FIRST_OFFSET
   bool hides_start = false;             // RocketMQ: pull consumers, whose heartbeats ignore their start position

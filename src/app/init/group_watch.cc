@@ -1,6 +1,7 @@
 #include "init/group_watch.h"
 
 #include <algorithm>
+#include <ranges>
 #include <vector>
 
 #include "backlog/consumer_reports.h"
@@ -71,7 +72,8 @@ std::string why_incomplete(const Readings& readings) {
 
 Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds at) {
   for (const auto& reading : readings) {
-    if (reading && reading->broadcasting) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+    facts_.broadcasts |= reading && reading->broadcasting;
+    if (facts_.broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
   }
   // A short watch cannot tell how many repartition records an input becomes, so it measures only the input topics.
   Readings inputs = readings;
@@ -104,8 +106,9 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
     if (auto own = listener.sampler.sample(part.readings, false, at.count()))
       listener.samples.emplace_back(std::move(*own)).partition_name = nullptr;
   }
-  if (samples_.empty()) first_ = readings;
-  last_ = readings;
+  last_ = queue_ends(readings);
+  if (samples_.empty()) first_ = last_;
+  pulled_max_ = pulled_max(readings);
   samples_.push_back(std::move(*sample));
   return {};
 }
@@ -120,22 +123,29 @@ void GroupWatch::track_topic(const lag::LagReading& reading, std::chrono::millis
   facts_.topics[reading.topic].pop |= reading.pop;
 }
 
+std::vector<GroupWatch::QueueEnd> GroupWatch::queue_ends(const Readings& readings) const {
+  std::vector<QueueEnd> ends;
+  if (facts_.passed_over.empty()) return ends;
+  for (const auto& reading : readings) {
+    for (const lag::QueueReading& queue : reading->queues) {
+      ends.push_back({queue.broker_offset.value_or(0), queue.lag.value_or(0),
+                      queue.never_committed && facts_.passed_over.contains({reading->topic, queue.queue_id})});
+    }
+  }
+  return ends;
+}
+
 bool GroupWatch::skips_old_records() const {
   if (samples_.back().at_ms - samples_.front().at_ms < kFirstCommitWithinMs || first_.size() != last_.size())
     return false;
   bool kept_up = true;
   bool passed_over = false;
-  for (std::size_t topic = 0; topic < first_.size(); ++topic) {
-    const lag::LagReading &before = *first_[topic], &after = *last_[topic];
-    if (before.queues.size() != after.queues.size()) return false;
-    for (std::size_t i = 0; i < before.queues.size(); ++i) {
-      const lag::QueueReading& queue = after.queues[i];
-      const std::int64_t added = *queue.broker_offset - *before.queues[i].broker_offset;
-      if (queue.never_committed && added == 0 && facts_.passed_over.contains({after.topic, queue.queue_id})) {
-        passed_over = true;
-      } else {
-        kept_up &= *queue.lag <= added;
-      }
+  for (const auto& [before, after] : std::views::zip(first_, last_)) {
+    const std::int64_t added = after.offset - before.offset;
+    if (after.is_passed_over && added == 0) {
+      passed_over = true;
+    } else {
+      kept_up &= after.lag <= added;
     }
   }
   return passed_over && kept_up;
@@ -145,6 +155,7 @@ Measurements GroupWatch::measurements() const {
   Measurements measured;
   if (const auto interval = commits_.interval())
     measured.commit_interval_s = std::max<std::int64_t>(1, interval->count());
+  measured.may_commit_sooner = measured.commit_interval_s > 1 && commits_.is_upper_bound();
   if (samples_.size() < 2) return measured;
   const scaling::FlowSample &first = samples_.front(), &last = samples_.back();
   const double arrived = produced_in(last) - produced_in(first);
@@ -153,7 +164,7 @@ Measurements GroupWatch::measurements() const {
   measured.skips_old_records = skips_old_records();
 
   const auto commit_interval_s = measured.commit_interval_s.value_or(default_commit_interval_s(facts_));
-  measured.pulled_max = pulled_max(last_);
+  measured.pulled_max = pulled_max_;
   if (listeners_.empty()) return with_capacity(measured, samples_, consumers_per_replica_, commit_interval_s);
   // Another listener's cheap records would make a replica look faster than it is.
   measured.has_listeners = true;

@@ -10,6 +10,7 @@ namespace gantry::init {
 // Rates count the group's own messages per second, as in a delay target. An empty figure could not be measured.
 struct Measurements {
   std::optional<std::int64_t> commit_interval_s;  // at least 1
+  bool may_commit_sooner = false;                 // The readings were too far apart to show a shorter interval.
   std::optional<double> arrival_rate;
   std::optional<double> capacity;            // of one replica, while the group was saturated
   double capacity_at_least = 0;              // what one replica was seen to handle
@@ -40,9 +41,17 @@ class GroupWatch {
 
   // With what has changed meanwhile: its brokers, and whether it uses POP.
   const GroupFacts& facts() const { return facts_; }
+  GroupFacts take_facts() && { return std::move(facts_); }
   Measurements measurements() const;
 
  private:
+  struct QueueEnd {
+    std::int64_t offset = 0;
+    std::int64_t lag = 0;
+    bool is_passed_over = false;  // It is one of GroupFacts::passed_over, and still has no commit.
+  };
+
+  std::vector<QueueEnd> queue_ends(const Readings& readings) const;
   bool skips_old_records() const;
   void track_topic(const lag::LagReading& reading, std::chrono::milliseconds at);
 
@@ -53,8 +62,9 @@ class GroupWatch {
   CommitTimer commits_;
   triggers::FlowSampler sampler_;
   std::vector<scaling::FlowSample> samples_;  // the caller limits their number
-  Readings first_;                            // of the complete ones
-  Readings last_;
+  std::vector<QueueEnd> first_;               // of the samples, if the group has passed over a partition
+  std::vector<QueueEnd> last_;
+  std::optional<double> pulled_max_;
   struct Listener {
     std::int32_t consumers_per_replica = 1;
     triggers::FlowSampler sampler{};

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 
 #include "base/list_text.h"
 #include "base/parse_number.h"
@@ -155,23 +156,45 @@ class KafkaGroups : public LiveCluster {
   }
 
   // A coordinator knows a member's address, but not its process.
-  Result<GroupMembers> read_members() override {
+  Result<ListedGroups> read_members() override {
     if (const auto metadata = read_metadata(); !metadata) return std::unexpected(metadata.error());
     const auto listed = reader_.admin().list_consumer_groups();
     if (!listed) return std::unexpected(listed.error());
     const std::vector<std::string> groups(listed->begin(), listed->end());
     const auto descriptions = reader_.admin().describe_groups(groups);
-    GroupMembers all;
-    for (std::size_t i = 0; i < groups.size(); ++i) {
-      if (!descriptions[i] && descriptions[i].error().code == Errc::not_found) continue;
-      if (!descriptions[i]) return std::unexpected(in_context("group " + groups[i], descriptions[i].error()));
-      for (const kafka::GroupMember& member : descriptions[i]->members)
-        all[groups[i]].push_back({{member.host, ""}, member.client_id});
+    ListedGroups all;
+    for (const auto& [group, description] : std::views::zip(groups, descriptions)) {
+      if (description) {
+        for (const kafka::GroupMember& member : description->members)
+          all.members[group].push_back({{member.host, ""}, member.client_id});
+      } else if (description.error().code == Errc::permission_denied) {
+        all.denied.emplace(group, description.error());
+      } else if (description.error().code != Errc::not_found) {
+        return std::unexpected(in_context("group " + group, description.error()));
+      }
     }
-    for (const std::string& group : groups) all.try_emplace(group);
     // The members of other protocols, such as KIP-1071, cannot be listed.
-    const kafka::GroupNames others = reader_.admin().list_groups().value_or(kafka::GroupNames());
-    for (const std::string& group : others.names) all.try_emplace(group);
+    std::set<std::string> names = reader_.admin().list_groups().value_or(kafka::GroupNames()).names;
+    names.insert(groups.begin(), groups.end());
+    for (const std::string& group : names) {
+      if (!all.denied.contains(group)) all.members.try_emplace(group);
+    }
+    return all;
+  }
+
+  std::vector<Result<bool>> have_offsets(const std::vector<std::string>& groups) override {
+    std::vector<kafka::LagQuery> queries;
+    queries.reserve(groups.size());
+    for (const std::string& group : groups)
+      queries.push_back({.group = group, .with_age = false, .offsets_only = true});
+    std::vector<Result<bool>> all;
+    for (const Result<kafka::GroupLag>& lag : reader_.read(queries)) {
+      if (lag || lag.error().code == Errc::not_found) {
+        all.emplace_back(lag.has_value());
+      } else {
+        all.emplace_back(std::unexpected(lag.error()));
+      }
+    }
     return all;
   }
 

@@ -7,6 +7,7 @@
 #include "init/keda_options.h"
 #include "net/address_list.h"
 #include "queueing/topic_names.h"
+#include "triggers/manifest_trigger.h"
 
 namespace gantry::init {
 namespace {
@@ -28,11 +29,6 @@ BrokerCluster cluster_of(const kube::Trigger& trigger) {
   return {is_kafka, option_of(trigger, is_kafka ? "bootstrapServers" : "nameServers")};
 }
 
-std::string group_of(const kube::Trigger& trigger) {
-  const std::string group = option_of(trigger, "consumerGroup");
-  return trigger.source == "rocketmq" ? queueing::with_namespace(option_of(trigger, "namespace"), group) : group;
-}
-
 bool has_source_of(const kube::Trigger& trigger, const BrokerCluster& cluster) {
   return trigger.source == (cluster.is_kafka ? "kafka" : "rocketmq");
 }
@@ -45,6 +41,11 @@ bool is_trigger_of_gantry(const kube::Trigger& trigger) {
 
 bool is_kafka_trigger_of_keda(const kube::Trigger& trigger) {
   return trigger.source == "kafka" && !is_trigger_of_gantry(trigger);
+}
+
+std::string group_of(const kube::Trigger& trigger) {
+  const std::string group = option_of(trigger, "consumerGroup");
+  return trigger.source == "rocketmq" ? queueing::with_namespace(option_of(trigger, "namespace"), group) : group;
 }
 
 bool reads_cluster(const kube::Trigger& trigger, const BrokerCluster& cluster) {
@@ -62,6 +63,21 @@ bool counts_group(const kube::Trigger& trigger, const BrokerCluster& cluster, co
 bool is_same_trigger(const kube::Trigger& one, const kube::Trigger& other) {
   if (!one.name.empty() && one.name == other.name) return true;
   return one.source == other.source && group_of(one) == group_of(other) && reads_cluster(other, cluster_of(one));
+}
+
+std::vector<std::string> warnings_of_secrets(const std::vector<kube::Trigger>& triggers) {
+  const auto is_login = [](const auto& option) {
+    return option.first == "secretKey" || triggers::is_authentication_parameter(option.first);
+  };
+  std::vector<std::string> warnings;
+  for (const kube::Trigger& trigger : triggers) {
+    if (trigger.type == "cpu" || trigger.type == "memory") continue;
+    if (is_trigger_of_gantry(trigger) && std::ranges::none_of(trigger.metadata, is_login)) continue;
+    warnings.push_back(
+        fmt::format("its {} trigger is copied as it is, and may hold a secret; check it before you commit the output",
+                    trigger.type));
+  }
+  return warnings;
 }
 
 }  // namespace gantry::init

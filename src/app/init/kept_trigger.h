@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "kube/trigger.h"
 
@@ -20,6 +21,9 @@ struct BrokerCluster {
 bool is_trigger_of_gantry(const kube::Trigger& trigger);
 bool is_kafka_trigger_of_keda(const kube::Trigger& trigger);
 
+// With RocketMQ's namespace. Empty if the trigger names none.
+std::string group_of(const kube::Trigger& trigger);
+
 // False if the trigger takes its addresses from the pod's environment.
 bool reads_cluster(const kube::Trigger& trigger, const BrokerCluster& cluster);
 
@@ -28,5 +32,8 @@ bool counts_group(const kube::Trigger& trigger, const BrokerCluster& cluster, co
 
 // Whether they have one name, or count one group.
 bool is_same_trigger(const kube::Trigger& one, const kube::Trigger& other);
+
+// One for each of the triggers that may hold a secret, for output that copies them.
+std::vector<std::string> warnings_of_secrets(const std::vector<kube::Trigger>& triggers);
 
 }  // namespace gantry::init

@@ -10,15 +10,20 @@ class LiveGroup {
   LiveGroup(std::unique_ptr<LiveCluster> cluster, std::string group)
       : cluster_(std::move(cluster)), group_(std::move(group)) {}
 
-  // These are as in LiveCluster.
-  Result<GroupFacts> inspect(Topics topics) { return std::move(cluster_->inspect({{group_, std::move(topics)}})[0]); }
+  // These are as in LiveCluster, but a broadcasting group is an error.
+  Result<GroupFacts> inspect(Topics topics) {
+    Result<GroupFacts> facts = std::move(cluster_->inspect({{group_, std::move(topics)}})[0]);
+    if (facts && facts->broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+    return facts;
+  }
   std::set<std::string> broker_addresses() { return cluster_->broker_addresses(); }
 
   // The processes of every group in the cluster. Fails if some groups cannot be read.
   Result<GroupProcesses> read_all_processes() {
-    const auto members = cluster_->read_members();
-    if (!members) return std::unexpected(members.error());
-    return processes_of(*members);
+    const auto listed = cluster_->read_members();
+    if (!listed) return std::unexpected(listed.error());
+    if (!listed->denied.empty()) return std::unexpected(listed->first_denial());
+    return processes_of(listed->members);
   }
 
  private:

@@ -84,7 +84,7 @@ class Proposer {
         warn(fmt::format("at zero replicas, consumers without {} can skip the first messages of a new {}",
                          facts_.is_kafka ? "auto.offset.reset=earliest" : "CONSUME_FROM_FIRST_OFFSET", queue_noun()));
       }
-      return {*request_.min_replicas, "from --min-replicas"};
+      return {*request_.min_replicas, "from --min-replicas", true};
     }
     if (facts_.is_connect) {
       return {request_.replicas.value_or(facts_.hosts),
@@ -131,7 +131,7 @@ class Proposer {
     if (request_.max_replicas) {
       if (request_.max_replicas > out_.useful_replicas)
         out_.maximum_warning = fmt::format("with {}, only {} can work", queues, useful);
-      return {*request_.max_replicas, "from --max-replicas"};
+      return {*request_.max_replicas, "from --max-replicas", true};
     }
     Reasoned<std::int32_t> maximum{useful, fmt::format("{}: more replicas would be idle", queues)};
     if (pops) {
@@ -148,7 +148,7 @@ class Proposer {
       out_.maximum_warning =
           fmt::format("the group has {} today, which is above the maximum of {}", plural(today, "replica"), useful);
     }
-    if (maximum.value < out_.min_replicas.value) return {out_.min_replicas.value, "from --min-replicas"};
+    if (maximum.value < out_.min_replicas.value) return out_.min_replicas;
     return maximum;
   }
 
@@ -261,11 +261,13 @@ class Proposer {
     out_.commit_interval_s =
         std::min(kCommitIntervalSecondsMax, measured_.commit_interval_s.value_or(default_commit_interval_s(facts_)));
     if (facts_.is_kafka) {
-      return add(
-          "commitIntervalSeconds", std::to_string(out_.commit_interval_s),
-          measured_.commit_interval_s ? "measured" : "ASSUMED: no partition had two commits; try a longer --watch");
+      const char* reason = "measured";
+      if (measured_.may_commit_sooner)
+        reason = "at most: each reading showed a new commit; select fewer groups to measure it";
+      if (!measured_.commit_interval_s) reason = "ASSUMED: no partition had two commits; try a longer --watch";
+      return add("commitIntervalSeconds", std::to_string(out_.commit_interval_s), reason);
     }
-    if (out_.commit_interval_s > 2 * default_commit_interval_s(facts_)) {
+    if (!measured_.may_commit_sooner && out_.commit_interval_s > 2 * default_commit_interval_s(facts_)) {
       warn(fmt::format("commits were {} s apart, but the scaler expects {} s; under load, it may add too many replicas",
                        out_.commit_interval_s, default_commit_interval_s(facts_)));
     }
@@ -296,7 +298,8 @@ class Proposer {
         request_.target_delay_ms ? "from --target-delay" : "ASSUMED: how long a message may wait; set --target-delay");
     if (target_s < lowest_s) {
       warn(fmt::format("the target delay should be at least twice the {} commit interval of {} s",
-                       measured_.commit_interval_s ? "measured" : "assumed", out_.commit_interval_s));
+                       measured_.commit_interval_s && !measured_.may_commit_sooner ? "measured" : "assumed",
+                       out_.commit_interval_s));
     }
     return target_s;
   }
@@ -372,6 +375,7 @@ int consumers_per_replica(const Request& request, const GroupFacts& facts) {
 }
 
 Result<void> check_request(const Request& request, const GroupFacts& facts) {
+  if (facts.broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
   if (request.min_replicas && request.max_replicas && request.min_replicas > request.max_replicas)
     return fail(Errc::invalid_argument, "--min-replicas is above --max-replicas");
   if (request.min_replicas == 0 && request.hpa)

@@ -43,6 +43,7 @@ template <class T>
 struct Reasoned {
   T value{};
   std::string reason;  // starts with "ASSUMED" if no fact or flag supports the value
+  bool is_from_option = false;
 };
 
 struct TriggerOption {

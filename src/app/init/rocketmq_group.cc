@@ -79,14 +79,27 @@ class RocketmqGroups : public LiveCluster {
         groups.size(), [&](std::size_t i) { return read_topics(groups[i]->group, groups[i]->topic_names()); });
   }
 
-  Result<GroupMembers> read_members() override {
+  Result<ListedGroups> read_members() override {
     const auto groups = run_blocking(cluster_->io(), rocketmq::read_cluster_groups(cluster_));
     if (!groups) return std::unexpected(groups.error());
-    GroupMembers all;
+    ListedGroups all;
     for (const auto& [name, group] : *groups) {
-      std::vector<Member>& members = all[name];
+      std::vector<Member>& members = all.members[name];
       for (const std::string& id : group.client_ids()) members.push_back({process_of_client(id), id});
     }
+    return all;
+  }
+
+  std::vector<Result<bool>> have_offsets(const std::vector<std::string>& groups) override {
+    rocketmq::AdminQueries admin(cluster_);
+    const auto info = run_blocking(cluster_->io(), admin.cluster_info());
+    // An endpoint does not list a group's offsets, so it may have some.
+    if (!info) return std::vector<Result<bool>>(groups.size(), true);
+    const auto views = for_each_group<Subscriptions>(
+        groups.size(), [&](std::size_t i) { return read_subscriptions(cluster_->full_name(groups[i]), &*info); });
+    std::vector<Result<bool>> all;
+    all.reserve(views.size());
+    for (const Subscriptions& view : views) all.emplace_back(view.failure || !view.committed.empty());
     return all;
   }
 
@@ -105,7 +118,8 @@ class RocketmqGroups : public LiveCluster {
     facts.group = query.group;
     const Subscriptions subscriptions = co_await read_subscriptions(cluster_->full_name(query.group), brokers);
     facts.broker_addresses = broker_addresses_;
-    if (subscriptions.broadcasts) co_return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+    facts.broadcasts = subscriptions.broadcasts;
+    if (facts.broadcasts) co_return facts;
     list_consumed_topics(subscriptions, facts);
     if (subscriptions.failure) {
       if (query.topics.empty() && !facts.has_subscription) co_return std::unexpected(*subscriptions.failure);

@@ -92,7 +92,7 @@ std::string warn_of_left_out(const Workload& workload, std::vector<std::string>&
 
 void choose_bounds(const Request& request, const Workload& workload, WorkloadProposal& out) {
   const auto with_group = [&](auto proposal, Reasoned<std::int32_t> bound) {
-    if (out.groups.size() > 1 && !bound.reason.starts_with("from "))
+    if (out.groups.size() > 1 && !bound.is_from_option)
       bound.reason += fmt::format(" (group {})", workload.groups[proposal - out.groups.begin()].facts.group);
     return bound;
   };
@@ -171,20 +171,11 @@ kube::ScaledObject resulting_object(const Workload& workload, const WorkloadProp
 }
 
 void warn_of_settings(const Workload& workload, WorkloadProposal& out) {
-  const auto warn = [&](const SettingRisks& risks) {
-    for (const SettingRisk& risk : risks) {
-      std::string text = fmt::format("{}: {}; {}", risk.setting, risk.consequence, risk.remedy);
-      if (std::ranges::count(out.warnings, text) == 0) out.warnings.push_back(std::move(text));
-    }
-  };
   const kube::ScaledObject object = resulting_object(workload, out);
   kube::Trigger trigger;
   trigger.type = out.trigger_type.value;
-  for (const Proposal& group : out.groups) {
-    const triggers::TriggerDefinition definition = trigger_definition(group.trigger);
-    warn(risks_to_target(object, trigger, definition));
-    if (idle_replicas(object) == 0) warn(risks_of_skipping(definition));
-  }
+  for (const Proposal& group : out.groups)
+    warn_of_trigger_settings(object, trigger, trigger_definition(group.trigger), out.warnings);
 }
 
 // What KEDA's triggers state about a group. One whose name comes from the environment stands for each named group.
@@ -226,6 +217,21 @@ triggers::TriggerDefinition trigger_definition(const TriggerOptions& options) {
   return triggers::external_definition(std::move(metadata));
 }
 
+Reasoned<std::string> trigger_type_for(bool is_kafka, std::int32_t min_replicas) {
+  if (is_kafka || min_replicas > 0) return {"external", ""};
+  return {"external-push", "starts the first replica as soon as a message arrives"};
+}
+
+void warn_of_trigger_settings(const kube::ScaledObject& object, const kube::Trigger& trigger,
+                              const triggers::TriggerDefinition& definition, std::vector<std::string>& warnings) {
+  SettingRisks risks = risks_to_target(object, trigger, definition);
+  if (idle_replicas(object) == 0) risks.append_range(risks_of_skipping(definition));
+  for (const SettingRisk& risk : risks) {
+    std::string text = fmt::format("{}: {}; {}", risk.setting, risk.consequence, risk.remedy);
+    if (!std::ranges::contains(warnings, text)) warnings.push_back(std::move(text));
+  }
+}
+
 Request request_for_found_groups(Request request) {
   request.names_topics = false;
   request.capacity.reset();
@@ -252,7 +258,11 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
     out.grows_in_one_step = out.grows_in_one_step || group.facts.cooperative_poll_records > 0;
   }
   if (workload.scaled_object) std::ranges::copy(workload.scaled_object->warnings, std::back_inserter(out.warnings));
+  out.warnings.append_range(workload.warnings);
   keep_triggers(request, workload, out);
+  if (workload.is_from_inventory) {
+    for (const KeptTrigger& kept : out.kept_triggers) out.warnings.append_range(warnings_of_secrets({kept.parsed}));
+  }
   choose_bounds(request, workload, out);
   if (workload.is_from_inventory) raise_bounds(request, workload, out);
   warn_of_operations(request, workload, out.warnings);
@@ -260,9 +270,7 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
     return fail(Errc::invalid_argument, "the minimum of {} ({}) is above the maximum of {} ({}); set both",
                 out.min_replicas.value, out.min_replicas.reason, out.max_replicas.value, out.max_replicas.reason);
   }
-  out.trigger_type = {"external", ""};
-  if (!workload.groups.front().facts.is_kafka && out.min_replicas.value == 0)
-    out.trigger_type = {"external-push", "starts the first replica as soon as a message arrives"};
+  out.trigger_type = trigger_type_for(workload.groups.front().facts.is_kafka, out.min_replicas.value);
   warn_of_settings(workload, out);
   if (!out.extends_earlier_file) return out;
   for (const std::string& warning : workload.earlier->warnings) {

@@ -22,21 +22,25 @@ struct EarlierFile {
   bool grows_in_one_step = false;
   bool shrinks_quickly = false;
   std::vector<std::string> warnings;
+  std::string text;  // the whole file
 };
 
 struct Workload {
-  std::vector<WatchedGroup> groups;             // at least one; the named ones first
+  std::vector<WatchedGroup> groups;             // the named ones first; at least one, unless it has `applied`
   std::map<std::string, std::string> left_out;  // groups that it runs, or may run, with the reason why they are
   std::string unchecked;                        // why its other groups are unknown; empty: they are known
   std::optional<ExistingHpa> hpa;
-  std::optional<std::int32_t> replicas{};  // by the API server
-  std::optional<ExistingScaledObject> scaled_object{};
+  std::optional<std::int32_t> replicas{};               // by the API server
+  std::optional<ExistingScaledObject> scaled_object{};  // that is taken over
+  std::string applied{};                // instead of that: its ScaledObject with Gantry's triggers, as JSON or YAML
+  std::vector<std::string> warnings{};  // about its autoscaler
 
   // These are known with --workloads.
   bool is_from_inventory = false;
   std::string object_name{};  // of a new ScaledObject; empty: the workload's
   std::int64_t cpu_request_millicores = 0;
   std::vector<Reasoned<std::int32_t>> lowest_minimums{};
+  std::string pin{};                   // with `applied`: what may have set its minimum to the size that it had
   std::set<std::string> unmeasured{};  // of `left_out`: groups that may need all of today's replicas
   std::optional<EarlierFile> earlier{};
 };
@@ -63,6 +67,12 @@ inline constexpr std::string_view kResourceTriggerRemedy =
 
 // The trigger as the scaler will get it.
 triggers::TriggerDefinition trigger_definition(const TriggerOptions& options);
+
+Reasoned<std::string> trigger_type_for(bool is_kafka, std::int32_t min_replicas);
+
+// Appends the risks of the object's settings to this trigger, unless `warnings` has them already.
+void warn_of_trigger_settings(const kube::ScaledObject& object, const kube::Trigger& trigger,
+                              const triggers::TriggerDefinition& definition, std::vector<std::string>& warnings);
 
 // `request` without the flags that describe only the named groups.
 Request request_for_found_groups(Request request);

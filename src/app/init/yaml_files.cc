@@ -54,7 +54,6 @@ struct LagMetric {
   std::string name;
   const TriggerOptions& options;
   std::int64_t lag_threshold;
-  std::string trigger_name;
 };
 
 std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposal& proposal) {
@@ -63,8 +62,8 @@ std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposa
   std::vector<LagMetric> metrics;
   metrics.reserve(proposal.groups.size());
   for (const Proposal& group : proposal.groups) {
-    metrics.push_back({metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), group.trigger,
-                       group.lag_threshold, group.trigger_name});
+    metrics.push_back(
+        {metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), group.trigger, group.lag_threshold});
   }
   return metrics;
 }
@@ -95,9 +94,9 @@ void write_resource_trigger(YamlLines& out, const kube::HpaMetric& metric) {
 }
 
 void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<std::string>& type,
-                       const LagMetric& metric) {
+                       const Proposal& group) {
   out.add(4, "- type: " + type.value, type.reason);
-  if (!metric.trigger_name.empty()) out.string(6, "name", metric.trigger_name);
+  if (!group.trigger_name.empty()) out.string(6, "name", group.trigger_name);
   if (!request.authentication.empty()) {
     out.add(6, "authenticationRef:", "KEDA's certificates for the scaler");
     if (request.is_cluster_authentication) out.add(8, "kind: ClusterTriggerAuthentication");
@@ -105,7 +104,7 @@ void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<st
   }
   out.add(6, "metadata:");
   out.string(8, "scalerAddress", request.scaler_address, "the chart's Service; see --scaler-address");
-  out.options(8, metric.options);
+  out.options(8, group.trigger);
 }
 
 // An existing HPA keeps its behavior.
@@ -125,15 +124,6 @@ void write_behavior(YamlLines& out, std::size_t indent, const std::optional<Exis
   out.add(indent + 4,
           fmt::format("policies: [{{type: Pods, value: {}, periodSeconds: 15}}]", proposal.max_replicas.value));
 }
-
-// Empty if it is unknown.
-std::string cpu_request_text(const Workload& workload) {
-  const std::int64_t millicores = workload.cpu_request_millicores;
-  if (millicores == 0) return {};
-  return millicores % 1'000 == 0 ? std::to_string(millicores / 1'000) : fmt::format("{}m", millicores);
-}
-
-constexpr std::string_view kCpuRequestAnnotation = "gantry/cpu-request";
 
 // `existing` is null if the object has no annotations yet.
 void write_annotations(YamlLines& out, const Workload& workload, const yaml::Node* existing) {
@@ -157,8 +147,7 @@ void write_triggers(YamlLines& out, const Request& request, const WorkloadPropos
   };
   out.add(2, "triggers:");
   if (are_added) write_kept();
-  for (const LagMetric& metric : lag_metrics(request, proposal))
-    write_lag_trigger(out, request, proposal.trigger_type, metric);
+  out.lines(triggers_yaml(request, proposal.trigger_type, proposal.groups));
   if (!are_added) write_kept();
 }
 
@@ -172,8 +161,8 @@ void write_scaled_object(YamlLines& out, const Request& request, const Workload&
   write_scale_target(out, request);
   out.number(2, "minReplicaCount", proposal.min_replicas);
   out.number(2, "maxReplicaCount", proposal.max_replicas);
-  // With a minimum above 0, it is safer that a deleted object leaves the replicas as they are.
-  const bool restores = proposal.min_replicas.value == 0;
+  // The size that an HPA has chosen for this moment is not worth restoring, but 0 must not stay.
+  const bool restores = !hpa || proposal.min_replicas.value == 0;
   const bool names_hpa = hpa || ("keda-hpa-" + name).size() > kHpaNameMax;
   const bool configures_hpa = names_hpa || proposal.grows_in_one_step || proposal.shrinks_quickly;
   if (restores || configures_hpa) out.add(2, "advanced:");
@@ -331,6 +320,27 @@ std::string manifest_yaml(const Request& request, const Workload& workload, cons
     write_scaled_object(out, request, workload, proposal);
   }
   return out.text();
+}
+
+std::string updated_manifest_yaml(const std::string& object, const std::vector<std::string>& notes) {
+  YamlLines out;
+  out.add(0, fmt::format("{} from the existing object, whose values it keeps.", kGeneratedMark));
+  for (const std::string& note : notes) out.comment(0, note);
+  out.lines(object);
+  return out.text();
+}
+
+std::string triggers_yaml(const Request& request, const Reasoned<std::string>& type,
+                          const std::vector<Proposal>& groups) {
+  YamlLines out;
+  for (const Proposal& group : groups) write_lag_trigger(out, request, type, group);
+  return out.text();
+}
+
+std::string cpu_request_text(const Workload& workload) {
+  const std::int64_t millicores = workload.cpu_request_millicores;
+  if (millicores == 0) return {};
+  return millicores % 1'000 == 0 ? std::to_string(millicores / 1'000) : fmt::format("{}m", millicores);
 }
 
 std::string chart_values_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal,

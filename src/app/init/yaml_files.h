@@ -14,6 +14,17 @@ inline constexpr std::string_view kWarningMark = "WARNING: ";
 std::string manifest_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal,
                           const std::vector<std::string>& notes);
 
+// For the text of an existing object, which update_object() returns.
+std::string updated_manifest_yaml(const std::string& object, const std::vector<std::string>& notes);
+
+// Items for the list of triggers of a ScaledObject.
+std::string triggers_yaml(const Request& request, const Reasoned<std::string>& type,
+                          const std::vector<Proposal>& groups);
+
+inline constexpr std::string_view kCpuRequestAnnotation = "gantry/cpu-request";
+// Its value. Empty if that is unknown.
+std::string cpu_request_text(const Workload& workload);
+
 // Values for the chart gantry-scaler.
 std::string chart_values_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal,
                               std::string_view earlier_values = {});

@@ -1,6 +1,7 @@
 // gantry init: writes a ScaledObject or an HPA for the running consumer groups of a workload, or of all workloads.
 #include <re2/re2.h>
 
+#include "base/shell_word.h"
 #include "cli/commands/declarations.h"
 #include "cli/init_all.h"
 #include "cli/simulation_values.h"
@@ -123,12 +124,17 @@ void declare_init_discovery(CLI::App& command, InitOptions& options) {
           ->excludes("--from-hpa", "--from-scaled-object");
   CLI::Option* all =
       command
-          .add_flag("--all", options.all, "write a ScaledObject for each workload that runs a group of this cluster")
+          .add_flag(
+              "--all", options.all,
+              "write a ScaledObject for each workload that runs a group of this cluster, or has Gantry's triggers")
           ->group(kSection)
           ->needs(workloads)
           ->excludes("--group", "--deployment", "--statefulset", "--scale-target", "--topic", "--hpa", "--capacity",
                      "--replicas", "--consumers-per-replica", "--prometheus");
-  command.add_option("--name", options.names, "only the workloads with this name; * is a wildcard; may be repeated")
+  command
+      .add_option("--name", options.names,
+                  "only the workloads with this name; * is a wildcard; may be repeated. With one exact name, options "
+                  "change an existing object")
       ->type_name("PATTERN")
       ->allow_extra_args(false)
       ->group(kSection)
@@ -141,6 +147,33 @@ void declare_init_discovery(CLI::App& command, InitOptions& options) {
       ->type_name("DIRECTORY")
       ->group(kSection)
       ->needs(all);
+}
+
+bool is_connection_option(const CLI::Option& option, const std::string& flag) {
+  constexpr std::string_view kOthers[] = {"--access-key",          "--cluster-trigger-authentication",
+                                          "--credentials",         "--in-cluster-address",
+                                          "--namespace-v2",        "--namesrv",
+                                          "--no-consumer-reports", "--scaler-address",
+                                          "--secret-key",          "--trigger-authentication"};
+  if (option.get_group() == "Kafka") return flag != "--from-scaled-object" && flag != "--offset-reset-policy";
+  return flag.starts_with("--tls") || std::ranges::contains(kOthers, flag);
+}
+
+void record_given_options(const CLI::App& command, InitOptions& options) {
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string flag = "--" + option->get_single_name();
+    const char* from_environment = std::getenv(option->get_envname().c_str());
+    std::string text;
+    for (const std::string& value : option->results()) {
+      if (value.empty() || (from_environment != nullptr && value == from_environment)) continue;
+      std::string word = as_shell_word(value);
+      if (flag == "--access-key") word = "\"$GANTRY_ACCESS_KEY\"";
+      if (flag == "--secret-key") word = "\"$GANTRY_SECRET_KEY\"";
+      text += option->get_expected_max() == 0 ? " " + flag : fmt::format(" {} {}", flag, word);
+    }
+    if (is_connection_option(*option, flag)) options.connection_arguments += text;
+    if (!text.empty()) options.given[flag] = std::move(text);
+  }
 }
 
 void check_init_options(InitOptions& options) {
@@ -188,8 +221,9 @@ void declare_init(CLI::App& command, Invocation& invocation) {
   add_selector_option(command, options->prometheus);
   command.get_option("--selector")->excludes("--query");
   declare_init_discovery(command, *options);
-  command.callback([options, &invocation] {
+  command.callback([options, &command, &invocation] {
     check_init_options(*options);
+    record_given_options(command, *options);
     invocation.run = [options] {
       const auto done = options->all ? run_init_all(*options) : run_init(*options);
       return done ? kDone : report(done.error());

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
+#include "base/checksum.h"
 #include "base/letter_case.h"
-#include "base/shell_word.h"
+#include "base/list_text.h"
 #include "init/keda_options.h"
 
 namespace gantry::init {
@@ -11,19 +12,33 @@ namespace {
 
 using Planned = std::expected<void, Refusal>;
 
+void warn_of_pause(const KubeAutoscaler& autoscaler, Workload& workload) {
+  if (!autoscaler.is_paused) return;
+  workload.warnings.emplace_back(
+      "it is paused, and the output omits that annotation; a pause that a file has set ends when you apply it");
+}
+
 class AdoptionPlanner {
  public:
   AdoptionPlanner(const Inventory& inventory, const ObjectId& id, const GroupMatches& matches,
                   const AdoptionRules& rules)
-      : inventory_(inventory), id_(id), matches_(matches), rules_(rules), target_(inventory.workloads.at(id)) {}
+      : inventory_(inventory), id_(id), matches_(matches), rules_(rules) {
+    if (inventory.workloads.contains(id)) target_ = inventory.workloads.at(id);
+  }
 
   std::expected<Adoption, Refusal> run(const Request& request, std::optional<EarlierFile> earlier) {
     out_.request = request;
     out_.workload.earlier = std::move(earlier);
-    if (!target_.owner_kind.empty())
-      return refuse(fmt::format("an operator's {} owns it, and would undo the scaling", target_.owner_kind));
     describe_target();
-    if (const Planned read = read_autoscaler(); !read) return std::unexpected(read.error());
+    const Planned read = read_autoscaler();
+    if (!target_.owner_kind.empty() && out_.workload.applied.empty())
+      return refuse(fmt::format("an operator's {} owns it, and would undo the scaling", target_.owner_kind));
+    if (!read) return std::unexpected(read.error());
+    if (!out_.workload.applied.empty()) {
+      choose_groups_to_update();
+      find_pin();
+      return std::move(out_);
+    }
     if (const Planned named = name_object(); !named) return std::unexpected(named.error());
     choose_groups();
     limit_bounds();
@@ -37,9 +52,10 @@ class AdoptionPlanner {
     request.kind = id_.kind;
     request.name = id_.name;
     request.namespace_ = id_.namespace_name;
-    if (!request.replicas && target_.replicas > 0) request.replicas = target_.replicas;
+    if (!request.replicas && target_.replicas > 0 && inventory_.workloads.contains(id_))
+      request.replicas = target_.replicas;
     out_.workload.is_from_inventory = true;
-    out_.workload.replicas = target_.replicas;
+    if (inventory_.workloads.contains(id_)) out_.workload.replicas = target_.replicas;
     for (const RunningPod& pod : inventory_.pods) {
       if (pod.owner.namespace_name != id_.namespace_name || inventory_.workload_of(pod) != id_) continue;
       pods_.push_back(&pod);
@@ -47,26 +63,20 @@ class AdoptionPlanner {
     }
   }
 
-  std::string selection() const {
-    return fmt::format("--all --workloads FILE --namespace {} --name {}", id_.namespace_name, id_.name);
+  static std::unexpected<Refusal> refuse(std::string reason, NextStep next = {}) {
+    return std::unexpected(Refusal{std::move(reason), std::move(next)});
   }
 
-  // The command that converts one autoscaler, and shows what is in its way.
-  std::unexpected<Refusal> refuse_conversion(const KubeAutoscaler& autoscaler, std::string_view problem) const {
-    const bool is_hpa = autoscaler.id.kind != "ScaledObject";
-    return std::unexpected(Refusal{fmt::format("its {} {} {}", autoscaler.id.kind, autoscaler.id.name, problem),
-                                   is_hpa ? "-g GROUP --from-hpa -" : "--from-scaled-object -",
-                                   fmt::format("kubectl -n {} get {} {} -o yaml", id_.namespace_name,
-                                               is_hpa ? "hpa" : "scaledobject", autoscaler.id.name)});
+  static std::unexpected<Refusal> refuse_conversion(const KubeAutoscaler& autoscaler, std::string_view problem,
+                                                    NextStep next = {}) {
+    return refuse(fmt::format("its {} {} {}", autoscaler.id.kind, autoscaler.id.name, problem), std::move(next));
   }
 
-  std::unexpected<Refusal> refuse(std::string reason, std::string_view flags = "") const {
-    return std::unexpected(Refusal{std::move(reason), selection() + std::string(flags)});
-  }
-
-  std::unexpected<Refusal> ask_for_take_over(const KubeAutoscaler& autoscaler) const {
+  // Call it last, so that the offered command meets no other obstacle.
+  Planned require_take_over(const KubeAutoscaler& autoscaler) const {
+    if (rules_.takes_over) return {};
     return refuse(fmt::format("the {} {} scales it; --take-over converts that", autoscaler.id.kind, autoscaler.id.name),
-                  " --take-over");
+                  step_for_workload(id_, " --take-over"));
   }
 
   Planned read_autoscaler() {
@@ -90,41 +100,59 @@ class AdoptionPlanner {
   }
 
   Planned read_hpa(const KubeAutoscaler& autoscaler) {
-    if (!rules_.takes_over) return ask_for_take_over(autoscaler);
     auto hpa = read_existing_hpa(autoscaler.json, autoscaler.id.name);
-    if (!hpa) return refuse_conversion(autoscaler, "cannot be converted");
-    if (!hpa->other_metrics.empty() && !out_.request.hpa)
-      return refuse_conversion(autoscaler, "has a metric that a ScaledObject cannot keep");
+    if (!hpa) return refuse_conversion(autoscaler, "has a field that Gantry cannot read; --from-hpa names it");
+    if (!hpa->other_metrics.empty() && !out_.request.hpa) {
+      return refuse_conversion(autoscaler,
+                               "has a metric that a ScaledObject cannot keep; pass a copy without it to --from-hpa");
+    }
     out_.workload.hpa = std::move(*hpa);
-    return {};
+    return require_take_over(autoscaler);
   }
 
   Planned read_scaled_object(const KubeAutoscaler& autoscaler) {
     if (out_.request.hpa) return refuse("a ScaledObject scales it, so it can have no other HPA");
-    auto object = read_scaled_object_to_extend(autoscaler.json, autoscaler.id.name);
-    if (!object) return refuse_conversion(autoscaler, "has a formula, or a field that Gantry cannot read");
-    const std::vector<kube::Trigger>& triggers = object->parsed.triggers;
-    if (!rules_.takes_over && std::ranges::none_of(triggers, is_trigger_of_gantry))
-      return ask_for_take_over(autoscaler);
     const auto is_convertible = [&](const kube::Trigger& trigger) {
       return is_kafka_trigger_of_keda(trigger) && reads_cluster(trigger, rules_.cluster);
     };
+    const auto tree = read_applied_object(autoscaler.json, autoscaler.id.name);
+    const bool converts = tree && std::ranges::any_of(tree->triggers(), is_convertible);
+    if (autoscaler.has_trigger_of_gantry && !(converts && rules_.takes_over)) {
+      start_from(autoscaler, out_.workload);
+      counted_ = counted_groups(autoscaler, rules_.cluster);
+      return {};
+    }
+    auto object = read_scaled_object_to_extend(autoscaler.json, autoscaler.id.name);
+    if (!object) return refuse_conversion(autoscaler, "has a formula, or a field that Gantry cannot read");
     out_.request.idles_at_zero = object->parsed.idle_replica_count == 0;
-    if (rules_.takes_over && std::ranges::any_of(triggers, is_convertible)) return convert(autoscaler);
     out_.workload.scaled_object = std::move(*object);
-    return {};
+    warn_of_pause(autoscaler, out_.workload);
+    if (const Planned converted = converts ? convert(autoscaler) : Planned(); !converted) return converted;
+    if (!autoscaler.is_of_helm || !rules_.is_one_of_many) return require_take_over(autoscaler);
+    const auto group = std::ranges::find_if(matches_, [&](const auto& one) { return runs(one.first); });
+    return refuse_conversion(autoscaler, "belongs to a Helm chart, which must get the new one",
+                             group == matches_.end() ? NextStep() : step_for_group(inventory_, group->first, &id_));
   }
 
   Planned convert(const KubeAutoscaler& autoscaler) {
     auto object = read_existing_scaled_object(autoscaler.json, autoscaler.id.name);
-    if (!object) return refuse_conversion(autoscaler, "has a Kafka trigger that cannot be converted");
+    if (!object) {
+      return refuse_conversion(autoscaler,
+                               "has a partitionLimitation, or Kafka triggers that differ in bootstrapServers");
+    }
     for (const kube::Trigger& trigger : object->parsed.triggers) {
       if (!is_kafka_trigger_of_keda(trigger)) continue;
-      if (!reads_cluster(trigger, rules_.cluster) || !runs(option_of(trigger, "consumerGroup")))
-        return refuse_conversion(autoscaler, "has a Kafka trigger whose group was not found in its pods");
+      if (reads_cluster(trigger, rules_.cluster) && runs(option_of(trigger, "consumerGroup"))) continue;
+      return refuse_conversion(
+          autoscaler, "has a Kafka trigger whose group was not found in its pods",
+          {.arguments = object->groups.contains("") ? "-g GROUP --from-scaled-object -" : "--from-scaled-object -",
+           .reads_workloads = false,
+           .input = fmt::format("kubectl -n {} get scaledobject {} -o yaml", id_.namespace_name, autoscaler.id.name)});
     }
-    if (object->needs_credentials && out_.request.access.credentials.empty())
-      return refuse("its Kafka trigger logs in, and this command has not", " --take-over --credentials NAME");
+    if (object->needs_credentials && out_.request.access.credentials.empty()) {
+      return refuse("its Kafka trigger logs in, and this command has not",
+                    step_for_workload(id_, " --take-over --credentials NAME"));
+    }
     out_.workload.scaled_object = std::move(*object);
     return {};
   }
@@ -185,12 +213,43 @@ class AdoptionPlanner {
     }
   }
 
+  // A group that has a trigger needs no match, because only its topics are read.
+  void choose_groups_to_update() {
+    std::set<std::string> names = rules_.named_groups;
+    for (const auto& [group, match] : matches_) {
+      if (match.workloads.contains(id_) || (match.has_members && counted_.contains(group))) names.insert(group);
+    }
+    for (const std::string& group : names) {
+      if (rules_.excluded_groups.contains(group)) {
+        if (!counted_.contains(group)) out_.workload.left_out[group] = "from --exclude-group";
+      } else if (runs(group) || counted_.contains(group)) {
+        out_.groups.push_back({group});
+      } else {
+        out_.workload.left_out[group] = matches_.at(group).doubt;
+        if (!matches_.at(group).is_per_pod) out_.workload.unmeasured.insert(group);
+      }
+    }
+  }
+
+  // The object does not record why it has its minimum, and the last release pinned the pods of any Service.
+  void find_pin() {
+    Workload& workload = out_.workload;
+    if (!workload.unmeasured.empty()) workload.pin = "no trigger counts " + list_text(workload.unmeasured);
+    for (const RunningPod* pod : pods_) {
+      for (const KubeService* service : inventory_.services_of(*pod))
+        workload.pin = fmt::format("the Service {} selects its pods", service->name);
+    }
+  }
+
   // Why requests, which no trigger sees, may need today's replicas. Empty: the pods get none.
   std::string why_it_serves() const {
     for (const RunningPod* pod : pods_) {
-      const std::vector<const KubeService*> services = inventory_.services_of(*pod);
-      if (!services.empty()) return fmt::format("today's replicas: the Service {} selects its pods", services[0]->name);
-      if (!inventory_.has_services && pod->ports)
+      for (const KubeService* service : inventory_.services_of(*pod)) {
+        // Clients of gRPC find the pods through a headless Service, which needs no port for that.
+        if (service->has_ports ? service->has_request_port : pod->has_grpc_port)
+          return fmt::format("today's replicas: the Service {} may send requests to its pods", service->name);
+      }
+      if (!inventory_.has_services && pod->has_request_port)
         return "ASSUMED: today's replicas, because its pods have ports and the input has no Service; list those of all "
                "namespaces";
     }
@@ -200,10 +259,13 @@ class AdoptionPlanner {
   void limit_bounds() {
     Workload& workload = out_.workload;
     const bool has_autoscaler = workload.hpa || workload.scaled_object;
-    if (const std::string why = why_it_serves(); !why.empty() && !has_autoscaler)
+    const std::optional<std::int32_t> asked = out_.request.min_replicas;
+    if (rules_.replaces_values && asked > 0) return;
+    if (const std::string why = why_it_serves(); !why.empty() && !has_autoscaler && !(rules_.replaces_values && asked))
       workload.lowest_minimums.push_back({target_.replicas, why});
     if (!rules_.is_one_of_many) return;
-    if (const auto asked = std::exchange(out_.request.min_replicas, std::nullopt)) {
+    out_.request.min_replicas.reset();
+    if (asked) {
       workload.lowest_minimums.push_back({*asked, "from --min-replicas"});
     } else if (!has_autoscaler) {
       workload.lowest_minimums.push_back({1, "0 would be safe; --min-replicas 0 allows it"});
@@ -214,7 +276,8 @@ class AdoptionPlanner {
   const ObjectId& id_;
   const GroupMatches& matches_;
   const AdoptionRules& rules_;
-  const KubeWorkload& target_;
+  KubeWorkload target_;
+  std::set<std::string> counted_;  // by Workload::applied
   std::vector<const RunningPod*> pods_;
   Adoption out_;
 };
@@ -261,21 +324,28 @@ void add_match(const GroupMatch& match, GroupFacts& facts) {
   facts.members_per_pod = static_cast<std::int32_t>(std::clamp<std::int64_t>(main_members, 1, match.members_per_pod));
 }
 
-void leave_out(const std::string& group, const Error& error, Workload& workload) {
+void leave_out(const std::string& group, const Error& error, bool broadcasts, Workload& workload) {
   workload.left_out[group] = error.message;
   // Each member of a broadcasting group gets every message, however many there are.
-  if (!error.message.contains(lag::kBroadcasts)) workload.unmeasured.insert(group);
+  if (!broadcasts) workload.unmeasured.insert(group);
 }
 
-std::string arguments_for_group(const Inventory& inventory, const std::string& group, const ObjectId* id) {
-  const std::string named = "-g " + as_shell_word(group);
-  if (id == nullptr) return named + " --deployment NAME --namespace NAMESPACE";
-  const auto workload = inventory.workloads.find(*id);
-  if (workload == inventory.workloads.end() || !workload->second.owner_kind.empty())
-    return fmt::format("{} --scale-target API_VERSION/KIND/NAME --namespace {}", named, id->namespace_name);
-  std::string target = fmt::format("--{} {}", lowered(id->kind), id->name);
-  if (id->kind == "Rollout") target = "--scale-target argoproj.io/v1alpha1/Rollout/" + id->name;
-  return fmt::format("{} {} --namespace {} --workloads FILE", named, target, id->namespace_name);
+void start_from(const KubeAutoscaler& applied, Workload& workload) {
+  const auto earlier = std::exchange(workload.earlier, std::nullopt);
+  workload.applied = earlier && earlier->text.contains(pending_note(applied)) ? earlier->text : applied.json;
+  warn_of_pause(applied, workload);
+}
+
+std::set<std::string> counted_groups(const KubeAutoscaler& autoscaler, const BrokerCluster& cluster) {
+  std::set<std::string> groups;
+  for (const kube::Trigger& trigger : read_applied_object(autoscaler.json, "").value_or(AppliedObject()).triggers()) {
+    if (counts_group(trigger, cluster, group_of(trigger))) groups.insert(group_of(trigger));
+  }
+  return groups;
+}
+
+std::string pending_note(const KubeAutoscaler& applied) {
+  return fmt::format("It has changes for the cluster's object with the checksum {:08x}.", crc32(applied.json));
 }
 
 }  // namespace gantry::init

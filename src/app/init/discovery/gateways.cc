@@ -5,6 +5,7 @@
 
 #include "base/letter_case.h"
 #include "base/parse_number.h"
+#include "base/split.h"
 
 namespace gantry::init {
 namespace {
@@ -15,6 +16,11 @@ constexpr std::string_view kProxyImages[] = {
 constexpr std::string_view kKafkaPortNames[] = {"bootstrap", "broker", "kafka"};
 constexpr std::string_view kWebPortNames[] = {"actuator",   "admin",   "grpc",       "health", "http", "jmx",
                                               "management", "metrics", "prometheus", "rest",   "web"};
+constexpr std::string_view kMonitoringWords[] = {"actuator", "exporter", "health",     "healthcheck", "healthz",
+                                                 "jmx",      "jolokia",  "liveness",   "management",  "metric",
+                                                 "metrics",  "mgmt",     "monitor",    "monitoring",  "pprof",
+                                                 "probes",   "prom",     "prometheus", "readiness",   "telemetry"};
+constexpr std::string_view kNeutralPortWords[] = {"app", "envoy", "http", "https", "jvm", "port", "tcp"};
 constexpr std::int64_t kKafkaPorts[] = {9092, 19'092, 29'092};
 constexpr std::int64_t kTlsPorts[] = {443, 8443};  // A gateway can pass any protocol through these.
 constexpr std::int64_t kWebPorts[] = {80, 3000, 5000, 8000, 8080, 8081, 9090, 9404};
@@ -54,6 +60,13 @@ PortUse port_use(std::int64_t number, std::string_view name) {
   if (std::ranges::count(kTlsPorts, number) == 0 && has_any_words(name, kWebPortNames)) return PortUse::web;
   if (has_any_words(name, kKafkaPortNames)) return PortUse::kafka;
   return std::ranges::count(kWebPorts, number) > 0 ? PortUse::web : PortUse::other;
+}
+
+bool is_monitoring_port(std::string_view name) {
+  std::vector<std::string> words = split_non_empty(name, "-0123456789");
+  std::erase_if(words, [](const std::string& word) { return std::ranges::contains(kNeutralPortWords, word); });
+  const auto is_monitoring = [](const std::string& word) { return std::ranges::contains(kMonitoringWords, word); };
+  return !words.empty() && std::ranges::all_of(words, is_monitoring);
 }
 
 std::string why_may_be_gateway(const Inventory& inventory, const RunningPod& pod, const std::string& group,

@@ -9,8 +9,10 @@
 #include "base/json_members.h"
 #include "base/json_text.h"
 #include "base/letter_case.h"
+#include "init/discovery/applied_object.h"
 #include "init/discovery/gateways.h"
 #include "init/discovery/json_items.h"
+#include "init/kept_trigger.h"
 #include "kube/quantity.h"
 
 namespace gantry::init {
@@ -51,10 +53,14 @@ bool is_object_name(std::string_view name) {
          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") == std::string_view::npos;
 }
 
-ObjectId controller_of(const Json& object, const ObjectId& id) {
+ObjectId controller_of(const Json& object, const ObjectId& id, Inventory& inventory) {
   for (const Json& owner : list_at(object, "/metadata/ownerReferences")) {
-    if (value_at(owner, "/controller") == Json(true))
-      return {id.namespace_name, text_at(owner, "/name"), text_at(owner, "/kind")};
+    if (value_at(owner, "/controller") != Json(true)) continue;
+    ObjectId controller{id.namespace_name, text_at(owner, "/name"), text_at(owner, "/kind")};
+    const std::string version = text_at(owner, "/apiVersion");
+    // The API group of a custom resource is a domain.
+    if (version.contains('.') && controller.kind != "Rollout") inventory.custom_controllers[controller] = version;
+    return controller;
   }
   return {id.namespace_name, "", ""};
 }
@@ -80,8 +86,12 @@ void add_containers(const Json& spec, RunningPod& pod) {
     pod.cpu_request_millicores += cpu_request_millicores(*container);
     pod.has_only_proxies &= is_proxy_image(text_at(*container, "/image"));
     for (const Json& port : list_at(*container, "/ports")) {
-      const PortUse use = port_use(integer_at(port, "/containerPort").value_or(0), text_at(port, "/name"));
+      const std::string name = text_at(port, "/name");
+      const PortUse use = port_use(integer_at(port, "/containerPort").value_or(0), name);
       pod.ports = std::max(use, pod.ports.value_or(use));
+      if (is_monitoring_port(name)) continue;
+      pod.has_request_port = true;
+      pod.has_grpc_port |= name.starts_with("grpc");
     }
   }
   // A request of the whole pod replaces those of its containers.
@@ -91,7 +101,7 @@ void add_containers(const Json& spec, RunningPod& pod) {
 void add_pod(const Json& object, const ObjectId& id, Inventory& inventory) {
   if (text_at(object, "/status/phase") != "Running" || value_at(object, "/spec/hostNetwork") == Json(true)) return;
   RunningPod& pod = inventory.pods.emplace_back();
-  pod.owner = controller_of(object, id);
+  pod.owner = controller_of(object, id, inventory);
   if (pod.owner.kind == "ReplicaSet") inventory.replica_set_owners.try_emplace(pod.owner, pod.owner);
   pod.name = id.name;
   pod.host_name = text_at(object, "/spec/hostname");
@@ -100,6 +110,7 @@ void add_pod(const Json& object, const ObjectId& id, Inventory& inventory) {
   for (const Json& address : list_at(object, "/status/podIPs")) addresses.insert(normal_host(text_at(address, "/ip")));
   addresses.erase("");
   pod.addresses.assign(addresses.begin(), addresses.end());
+  pod.node_address = normal_host(text_at(object, "/status/hostIP"));
   pod.labels = label_hashes(value_at(object, "/metadata/labels"));
   const auto is_ready = [](const Json& one) {
     return text_at(one, "/type") == "Ready" && text_at(one, "/status") == "True";
@@ -113,7 +124,7 @@ void add_pod(const Json& object, const ObjectId& id, Inventory& inventory) {
 // terminates, and kubectl lists the pods first.
 void add_replica_set(const Json& object, const ObjectId& id, Inventory& inventory) {
   if (integer_at(object, "/spec/replicas") == 0 && !inventory.replica_set_owners.contains(id)) return;
-  const ObjectId owner = controller_of(object, id);
+  const ObjectId owner = controller_of(object, id, inventory);
   if (!owner.kind.empty()) inventory.replica_set_owners[id] = owner;
 }
 
@@ -123,6 +134,10 @@ void add_workload(const Json& object, const ObjectId& id, Inventory& inventory) 
   inventory.workloads[id] = {.api_version = text_at(object, "/apiVersion"),
                              .replicas = static_cast<std::int32_t>(std::clamp<std::int64_t>(replicas, 0, kReplicasMax)),
                              .owner_kind = any_owner_kind(object)};
+  if (const Json& owner = value_at(object, "/metadata/ownerReferences/0"); owner.is_object()) {
+    inventory.workloads[id].owner =
+        fmt::format("{}/{}/{}", text_at(owner, "/apiVersion"), text_at(owner, "/kind"), text_at(owner, "/name"));
+  }
 }
 
 void add_service(const Json& object, const ObjectId& id, Inventory& inventory) {
@@ -131,8 +146,59 @@ void add_service(const Json& object, const ObjectId& id, Inventory& inventory) {
   for (const Json& port : list_at(object, "/spec/ports")) {
     const std::string name = text_at(port, "/name") + " " + text_at(port, "/appProtocol");
     service.ports = std::max(service.ports, port_use(integer_at(port, "/port").value_or(0), name));
+    service.has_ports = true;
+    const std::string own_name = text_at(port, "/name");
+    service.has_request_port |= !is_monitoring_port(own_name.empty() ? text_at(port, "/targetPort") : own_name);
   }
   if (!service.selector.empty()) inventory.services.emplace(id.namespace_name, std::move(service));
+}
+
+// Labels and annotations that start with these describe a moment, or tie the object to the tool that deployed it.
+constexpr std::string_view kPauseAnnotation = "autoscaling.keda.sh/paused";
+constexpr std::string_view kTransientKeys[] = {kPauseAnnotation,
+                                               "applyset.kubernetes.io/",
+                                               "argocd.argoproj.io/installation-id",
+                                               "argocd.argoproj.io/instance",
+                                               "argocd.argoproj.io/tracking-id",
+                                               "autoscaling.keda.sh/force-activation",
+                                               "config.k8s.io/owning-inventory",
+                                               "kapp.k14s.io/app",
+                                               "kapp.k14s.io/association",
+                                               "kapp.k14s.io/identity",
+                                               "kapp.k14s.io/original",
+                                               "kubectl.kubernetes.io/last-applied-configuration",
+                                               "kustomize.toolkit.fluxcd.io/name",
+                                               "objectset.rio.cattle.io/",
+                                               "scaledobject.keda.sh/name"};
+
+boost::json::object lasting_entries(const Json& entries) {
+  boost::json::object lasting;
+  if (!entries.is_object()) return lasting;
+  for (const auto& entry : entries.get_object()) {
+    const auto is_start = [&](std::string_view start) { return std::string_view(entry.key()).starts_with(start); };
+    if (std::ranges::none_of(kTransientKeys, is_start)) lasting.emplace(entry.key(), entry.value());
+  }
+  return lasting;
+}
+
+bool has_pause_annotation(const Json& object) {
+  const Json& annotations = value_at(object, "/metadata/annotations");
+  return annotations.is_object() && std::ranges::any_of(annotations.get_object(), [](const auto& entry) {
+           return std::string_view(entry.key()).starts_with(kPauseAnnotation) && text_at(entry.value(), "") != "false";
+         });
+}
+
+// A chart that Argo CD renders has only the label.
+bool belongs_to_helm(const Json& object) {
+  return !text_at(object, "/metadata/annotations/meta.helm.sh~1release-name").empty() ||
+         text_at(object, "/metadata/labels/app.kubernetes.io~1managed-by") == "Helm";
+}
+
+bool has_gantry_trigger(const Json& object) {
+  return std::ranges::any_of(list_at(object, "/spec/triggers"), [](const Json& trigger) {
+    const yaml::Documents read = yaml::read_documents(json_text(trigger), "");
+    return !read.documents.empty() && is_trigger_of_gantry(trigger_in(read.documents.front()));
+  });
 }
 
 void add_autoscaler(const Json& object, const ObjectId& id, Inventory& inventory) {
@@ -148,16 +214,16 @@ void add_autoscaler(const Json& object, const ObjectId& id, Inventory& inventory
 
   boost::json::object metadata{{"name", id.name}, {"namespace", id.namespace_name}};
   for (const char* key : {"labels", "annotations"}) {
-    const Json& entries = value_at(object, fmt::format("/metadata/{}", key));
-    if (!entries.is_object()) continue;
-    metadata[key] = entries;
-    metadata[key].get_object().erase("kubectl.kubernetes.io/last-applied-configuration");
+    boost::json::object entries = lasting_entries(value_at(object, fmt::format("/metadata/{}", key)));
+    if (!entries.empty()) metadata[key] = std::move(entries);
   }
   const boost::json::object kept{{"apiVersion", text_at(object, "/apiVersion")},
                                  {"kind", id.kind},
                                  {"metadata", metadata},
                                  {"spec", value_at(object, "/spec")}};
-  inventory.autoscalers.emplace(std::move(target), KubeAutoscaler{id, any_owner_kind(object), json_text(kept)});
+  inventory.autoscalers.emplace(
+      std::move(target), KubeAutoscaler{id, any_owner_kind(object), json_text(kept), has_pause_annotation(object),
+                                        belongs_to_helm(object), has_gantry_trigger(object)});
 }
 
 struct InventoryKind {
@@ -176,25 +242,6 @@ constexpr InventoryKind kKeptKinds[] = {
     {"autoscaling", "HorizontalPodAutoscaler", add_autoscaler},
     {"keda.sh", "ScaledObject", add_autoscaler},
 };
-
-Result<void> add_object(const Json& object, Inventory& inventory) {
-  const ObjectId id{text_at(object, "/metadata/namespace"), text_at(object, "/metadata/name"),
-                    text_at(object, "/kind")};
-  const std::string version = text_at(object, "/apiVersion");
-  if (id.kind.empty() || version.empty())
-    return fail(Errc::invalid_argument,
-                "expected an object with apiVersion and kind, as `kubectl get -o json` prints it");
-  const std::string api_group = version.contains('/') ? version.substr(0, version.find('/')) : "";
-  for (const InventoryKind& kept : kKeptKinds) {
-    if (kept.api_group != api_group || kept.kind != id.kind) continue;
-    if (!is_object_name(id.name) || !is_object_name(id.namespace_name))
-      return fail(Errc::invalid_argument, "expected a {} with a valid name and namespace", kept.kind);
-    if (const Json& replicas = value_at(object, "/spec/replicas"); !replicas.is_null() && !replicas.is_int64())
-      return fail(Errc::invalid_argument, "expected a whole number in spec.replicas");
-    kept.add(object, id, inventory);
-  }
-  return {};
-}
 
 // The outputs of several commands can list a pod twice.
 void remove_repeated_pods(std::vector<RunningPod>& pods) {
@@ -231,10 +278,29 @@ std::string normal_host(const std::string& text) {
   return address.to_string();
 }
 
+Result<void> add_to_inventory(const Json& object, Inventory& inventory) {
+  const ObjectId id{text_at(object, "/metadata/namespace"), text_at(object, "/metadata/name"),
+                    text_at(object, "/kind")};
+  const std::string version = text_at(object, "/apiVersion");
+  if (id.kind.empty() || version.empty())
+    return fail(Errc::invalid_argument,
+                "expected an object with apiVersion and kind, as `kubectl get -o json` prints it");
+  const std::string api_group = version.contains('/') ? version.substr(0, version.find('/')) : "";
+  for (const InventoryKind& kept : kKeptKinds) {
+    if (kept.api_group != api_group || kept.kind != id.kind) continue;
+    if (!is_object_name(id.name) || !is_object_name(id.namespace_name))
+      return fail(Errc::invalid_argument, "expected a {} with a valid name and namespace", kept.kind);
+    if (const Json& replicas = value_at(object, "/spec/replicas"); !replicas.is_null() && !replicas.is_int64())
+      return fail(Errc::invalid_argument, "expected a whole number in spec.replicas");
+    kept.add(object, id, inventory);
+  }
+  return {};
+}
+
 Result<Inventory> read_inventory(std::istream& input) {
   Inventory inventory;
-  const auto read =
-      read_json_items(input, [&](boost::json::object& item) { return add_object(Json(std::move(item)), inventory); });
+  const auto read = read_json_items(
+      input, [&](boost::json::object& item) { return add_to_inventory(Json(std::move(item)), inventory); });
   if (!read) return std::unexpected(read.error());
   if (inventory.workloads.empty()) {
     return fail(Errc::invalid_argument, "has no Deployment, StatefulSet or Rollout; pass `kubectl get {} -A -o json`",

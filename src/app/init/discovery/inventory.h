@@ -1,6 +1,7 @@
 // What `init` keeps of a Kubernetes cluster's objects. It has no environment, command or annotation of a pod.
 #pragma once
 
+#include <boost/json/value.hpp>
 #include <cstdint>
 #include <istream>
 #include <map>
@@ -44,24 +45,33 @@ struct RunningPod {
   bool is_ready = false;           // and not terminating
   bool has_only_proxies = false;   // Each container has the image of a well-known proxy.
   std::optional<PortUse> ports{};  // the last in PortUse that a container declares
+  bool has_request_port = false;   // A container declares a port that is not named for monitoring.
+  bool has_grpc_port = false;
+  std::string node_address{};  // as normal_host() spells it
 };
 
 struct KubeWorkload {
   std::string api_version;
   std::int32_t replicas = 1;
   std::string owner_kind;  // empty: no object owns it
+  std::string owner{};     // as API_VERSION/KIND/NAME
 };
 
 struct KubeService {
   std::string name;
   LabelHashes selector;
   PortUse ports = PortUse::web;  // the last in PortUse that it has
+  bool has_ports = false;
+  bool has_request_port = false;  // one that is not named for monitoring
 };
 
 struct KubeAutoscaler {
   ObjectId id;
   std::string owner_kind;  // as above
-  std::string json;        // without its status
+  std::string json;        // without its status, KEDA's pause annotations, and what tools add to track it
+  bool is_paused = false;
+  bool is_of_helm = false;
+  bool has_trigger_of_gantry = false;
 };
 
 struct Inventory {
@@ -70,6 +80,7 @@ struct Inventory {
   std::map<ObjectId, KubeWorkload> workloads;           // Deployments, StatefulSets and Argo's Rollouts
   std::multimap<std::string, KubeService> services;     // by namespace
   std::multimap<ObjectId, KubeAutoscaler> autoscalers;  // HPAs and ScaledObjects, by their target
+  std::map<ObjectId, std::string> custom_controllers;   // the apiVersion of other custom resources that control pods
   bool has_services = false;                            // also if none of them has a selector
 
   // The object that controls the pod, through its ReplicaSet if that is known.
@@ -79,6 +90,9 @@ struct Inventory {
 
 // One spelling for each IP address. Other text is returned in lower case.
 std::string normal_host(const std::string& text);
+
+// Ignores an object of a kind that the inventory does not keep. Errors: invalid_argument; they never quote the object.
+Result<void> add_to_inventory(const boost::json::value& object, Inventory& inventory);
 
 // Reads the output of `kubectl get -o json`. Errors: invalid_argument; they never quote the input.
 Result<Inventory> read_inventory(std::istream& input);

@@ -3,10 +3,37 @@
 #include <algorithm>
 #include <boost/json/stream_parser.hpp>
 #include <string_view>
+#include <utility>
 #include <vector>
+
+#include "base/text_encoding.h"
 
 namespace gantry::init {
 namespace {
+
+// Applies decode_text() to an input that comes in pieces. All but the last must have an even size.
+class PieceDecoder {
+ public:
+  std::string decode(std::string_view piece, bool is_last) {
+    if (std::exchange(is_first_, false)) {
+      if (!piece.starts_with("\xFE\xFF") && !piece.starts_with("\xFF\xFE")) return decode_text(piece);
+      utf16_ = piece.substr(0, 2);
+      piece.remove_prefix(2);
+    }
+    if (utf16_.empty()) return std::string(piece);
+    utf16_ += piece;
+    // The first half of a surrogate pair waits for the second.
+    const auto high_byte = static_cast<unsigned char>(utf16_[utf16_.size() - (utf16_.front() == '\xFE' ? 2 : 1)]);
+    const std::size_t whole = utf16_.size() - (!is_last && (high_byte & 0xFCU) == 0xD8U ? 2 : 0);
+    std::string text = decode_text(std::string_view(utf16_).substr(0, whole));
+    utf16_.erase(2, whole - 2);
+    return text;
+  }
+
+ private:
+  bool is_first_ = true;
+  std::string utf16_;  // the byte order mark, and what is not yet decoded; empty for UTF-8
+};
 
 // It follows only the outermost object and its `items`. Boost.JSON parses all that is in them.
 class ItemReader {
@@ -16,8 +43,6 @@ class ItemReader {
   ItemReader(std::istream& input, const OnItem& on_item) : input_(input), on_item_(on_item) {}
 
   Result<void> run() {
-    constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-    if (fill() && rest_.starts_with(kByteOrderMark)) rest_.remove_prefix(kByteOrderMark.size());
     if (!skip_space()) return fail(Errc::invalid_argument, "{}", input_.bad() ? "cannot be read" : "is empty");
     while (skip_space()) {
       if (auto read = read_document(); !read) return read;
@@ -38,7 +63,9 @@ class ItemReader {
   bool fill() {
     if (!rest_.empty()) return true;
     input_.read(buffer_.data(), std::ssize(buffer_));
-    rest_ = {buffer_.data(), static_cast<std::size_t>(input_.gcount())};
+    const std::string_view bytes(buffer_.data(), static_cast<std::size_t>(input_.gcount()));
+    text_ = decoder_.decode(bytes, bytes.size() < buffer_.size());
+    rest_ = text_;
     return !rest_.empty();
   }
 
@@ -63,7 +90,7 @@ class ItemReader {
 
   std::unexpected<Error> syntax_error() {
     if (!fill()) return fail(Errc::invalid_argument, "line {}: the JSON ends too early", line_);
-    return fail(Errc::invalid_argument, "line {}: expected JSON in UTF-8, as `kubectl get -o json` prints it", line_);
+    return fail(Errc::invalid_argument, "line {}: expected JSON, as `kubectl get -o json` prints it", line_);
   }
 
   Result<boost::json::value> read_value() {
@@ -130,7 +157,9 @@ class ItemReader {
   std::istream& input_;
   const OnItem& on_item_;
   std::vector<char> buffer_ = std::vector<char>(std::size_t{64} << 10);
-  std::string_view rest_;  // of buffer_
+  PieceDecoder decoder_;
+  std::string text_;       // of buffer_
+  std::string_view rest_;  // of text_
   std::ptrdiff_t line_ = 1;
   boost::json::stream_parser parser_{{}, parse_options()};
 };

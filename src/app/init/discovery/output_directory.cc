@@ -3,12 +3,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
 #include <sstream>
 
 #include "base/checksum.h"
 #include "base/letter_case.h"
+#include "init/discovery/applied_object.h"
 #include "init/yaml_files.h"
+#include "net/output_file.h"
 #include "net/text_file.h"
 #include "yaml/writer.h"
 
@@ -23,7 +24,8 @@ std::string file_name_of(const ObjectId& id) {
 }
 
 bool is_file_of_workload(const std::string& name) {
-  const bool has_kind = name.contains("_deployment_") || name.contains("_statefulset_") || name.contains("_rollout_");
+  constexpr const char* kKinds[] = {"_deployment_", "_statefulset_", "_rollout_", "_scaledobject_"};
+  const bool has_kind = std::ranges::any_of(kKinds, [&](const char* kind) { return name.contains(kind); });
   return has_kind && name.ends_with(".yaml") && std::ranges::count(name, '_') == 2;
 }
 
@@ -45,34 +47,28 @@ Result<std::optional<std::string>> read_unedited(const fs::path& file) {
 
 Result<void> replace_unedited(const fs::path& file, const std::string& text) {
   if (const auto old = read_unedited(file); !old) return std::unexpected(old.error());
-  const fs::path partial = file.string() + ".tmp";
-  std::ofstream stream(partial);
-  stream << text << checksum_line(text);
-  stream.close();
-  std::error_code error(stream ? 0 : errno, std::generic_category());
-  if (stream) fs::rename(partial, file, error);
-  if (stream && !error) return {};
-  std::error_code ignored;
-  fs::remove(partial, ignored);
-  return fail(Errc::unavailable, "cannot write {}: {}", file.string(), error.message());
+  return net::write_output_file(file, text + checksum_line(text), {});  // No input has a valid checksum.
 }
 
 // The triggers end a generated manifest. They are kept as text, with the comments that explain their values.
 Result<EarlierFile> parse_earlier_file(const std::string& text, const std::string& file) {
-  const auto object = read_scaled_object_to_extend(text, file);
+  const auto object = read_applied_object(text, file);
   if (!object) return std::unexpected(object.error());
-  const kube::ScaledObject& parsed = object->parsed;
+  const std::vector<kube::Trigger> triggers = object->triggers();
+  const yaml::Node* behavior =
+      node_at(&object->root, {"spec", "advanced", "horizontalPodAutoscalerConfig", "behavior"});
   EarlierFile earlier;
-  earlier.min_replicas = object->min_replicas;
-  earlier.max_replicas = parsed.max_replica_count;
-  earlier.grows_in_one_step = parsed.behavior.scale_up.has_value();
-  earlier.shrinks_quickly = parsed.behavior.scale_down.has_value();
+  earlier.text = text;
+  earlier.min_replicas = object->min_replicas();
+  earlier.max_replicas = object->max_replicas();
+  earlier.grows_in_one_step = node_at(behavior, {"scaleUp"}) != nullptr;
+  earlier.shrinks_quickly = node_at(behavior, {"scaleDown"}) != nullptr;
   const std::string warning_start = fmt::format("# {}", kWarningMark);
   std::istringstream lines(text);
   int number = 0;
   for (std::string line; std::getline(lines, line);) {
-    const auto starting = std::ranges::find(parsed.triggers, ++number, &kube::Trigger::line);
-    if (starting != parsed.triggers.end()) earlier.triggers.push_back({*starting});
+    const auto starting = std::ranges::find(triggers, ++number, &kube::Trigger::line);
+    if (starting != triggers.end()) earlier.triggers.push_back({*starting});
     if (!earlier.triggers.empty()) earlier.triggers.back().yaml += line + "\n";
     if (line.starts_with(warning_start)) earlier.warnings.push_back(line.substr(warning_start.size()));
   }

@@ -55,6 +55,17 @@ struct ModelGroup {
   }
 };
 
+TEST(GroupWatch, ReadingsThatEachShowACommitGiveOnlyAnUpperBound) {
+  for (const std::int64_t reading_s : {1, 2, 5, 10}) {
+    GroupWatch watch({}, 1);
+    for (std::int64_t now_s = 0; now_s <= 30; now_s += reading_s) {
+      const lag::QueueReading queue{.broker_offset = now_s, .consumer_offset = now_s / 5 * 5, .lag = now_s % 5};
+      EXPECT_TRUE(watch.add({lag::LagReading{.consumers = 1, .queues = {queue}}}, std::chrono::seconds(now_s)));
+    }
+    EXPECT_EQ(watch.measurements().may_commit_sooner, reading_s >= 5) << reading_s;
+  }
+}
+
 TEST(GroupWatch, MeasuresTheCapacityUnderABacklogWhateverThePhaseOfTheCommits) {
   for (std::int64_t phase_ms = 100; phase_ms < 5'000; phase_ms += 400) {
     const Measurements measured = ModelGroup{30, 50, 20'000}.watch(30, phase_ms);

@@ -28,6 +28,21 @@ TEST(ReadJsonItems, TheEndOfItsBufferMayFallAnywhere) {
     EXPECT_EQ(kinds_in(std::string(kBufferBytes - cut, ' ') + text).value_or("failed"), "abcd") << cut;
 }
 
+TEST(ReadJsonItems, TheEndOfItsBufferMaySplitASurrogatePairOfUtf16) {
+  constexpr std::size_t kBufferUnits = 32 << 10;
+  const std::u16string object = u"{\"kind\": \"\u00e4\U0001F600\"}";
+  for (const bool is_big_endian : {false, true}) {
+    for (std::size_t cut = 1; cut <= object.size() + 1; ++cut) {
+      std::string bytes;
+      for (const char16_t unit : u"\uFEFF" + std::u16string(kBufferUnits - cut, u' ') + object) {
+        const auto high = static_cast<char>(unit >> 8U), low = static_cast<char>(unit & 0xFFU);
+        bytes += is_big_endian ? std::string{high, low} : std::string{low, high};
+      }
+      EXPECT_EQ(kinds_in(bytes).value_or("failed"), "\u00e4\U0001F600") << is_big_endian << " " << cut;
+    }
+  }
+}
+
 TEST(ReadJsonItems, ATruncatedListIsAnError) {
   for (std::size_t size = 0; size < kList.size(); ++size)
     EXPECT_FALSE(kinds_in(std::string(kList.substr(0, size)))) << size;

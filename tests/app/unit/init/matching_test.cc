@@ -118,6 +118,38 @@ TEST(MatchGroups, AKafkaGatewayIsNeverTheMatch) {
   }
 }
 
+TEST(MatchGroups, BehindNatAKafkaClientIdMustNameExactlyOnePod) {
+  Inventory inventory;
+  add_deployment(inventory, "billing", 2, "10.0.0.");
+  add_deployment(inventory, "other", 12, "10.0.1.");
+  const auto members_per_pod = [&](const char* first, const char* second, const char* host = "192.0.2.1") {
+    const GroupMembers groups{{"pay", {{{host, ""}, first}, {{host, ""}, second}}}};
+    return match_groups(inventory, groups, true).at("pay").members_per_pod;
+  };
+  EXPECT_EQ(members_per_pod("billing-pod1", "app.billing-pod2-0"), 1);
+  EXPECT_EQ(members_per_pod("billing-pod1", "billing-pod2", "127.0.0.6"), 1);
+  EXPECT_EQ(members_per_pod("billing-pod1", "billing-pod1"), 0);
+  EXPECT_EQ(members_per_pod("billing-pod1", "billing-pod22"), 0);
+  EXPECT_EQ(members_per_pod("billing-pod1", "rebilling-pod2"), 0);
+  EXPECT_EQ(members_per_pod("billing-pod1", "billing-pod2-to-other-pod1"), 0);
+
+  // Another cluster can have a StatefulSet of the same name.
+  const ObjectId stateful{"shop", "billing", "StatefulSet"};
+  inventory.workloads[stateful] = {"apps/v1", 2, ""};
+  inventory.pods[0].owner = inventory.pods[1].owner = stateful;
+  EXPECT_EQ(members_per_pod("billing-pod1", "billing-pod2"), 0);
+  inventory.pods[0].node_address = inventory.pods[1].node_address = "192.0.2.1";
+  EXPECT_EQ(members_per_pod("billing-pod1", "billing-pod2"), 1);
+}
+
+TEST(IsMonitoringPort, EveryWordOfTheNameMustBeAboutMonitoringOrTheProtocol) {
+  for (const char* name :
+       {"metrics", "http-metrics", "tcp-prometheus", "jmx", "management", "http-envoy-prom", "metrics2"})
+    EXPECT_TRUE(is_monitoring_port(name)) << name;
+  for (const char* name : {"", "http", "web", "grpc", "admin", "api-metrics", "user-management", "grpc-health"})
+    EXPECT_FALSE(is_monitoring_port(name)) << name;
+}
+
 TEST(MatchGroups, OneMemberThatMovesAnywhereEndsTheMatch) {
   for (unsigned seed = 0; seed < 200; ++seed) {
     std::mt19937 random(seed);

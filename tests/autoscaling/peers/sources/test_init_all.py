@@ -29,12 +29,13 @@ class Site(contextlib.ExitStack):
         self.callback(self.broker.stop)
         Group(self.broker).topic(queues, "orders")
 
-    def run(self, name, pods, members=1, host=address_of, **settings):
+    def run(self, name, pods, members=1, host=address_of, topics=("orders",), **settings):
         group = self.enter_context(Group(self.broker))
         group.name = name
         for pod in pods:
             for number in range(members):
-                group.join({"orders": "*"}, client_id=f"{host(pod)}@7#{number}", **settings)
+                group.join(dict.fromkeys(topics, "*"), client_id=f"{host(pod)}@7#{number}", **settings)
+        return group
 
     def init(self, *arguments, watch="0s"):
         workloads = self.objects.write(self.directory / "cluster.json")
@@ -90,7 +91,7 @@ def test_each_workload_gets_one_object_for_all_its_groups(site, objects, tmp_pat
         "namespace": "shop",
         "annotations": {"gantry/cpu-request": "350m"},
     }
-    assert "Remove spec.replicas" in done.stderr and done.stderr.count("watching group") == 1
+    assert "sets spec.replicas" in done.stderr and done.stderr.count("watching group") == 1
     code, findings = doctor(tmp_path / "all.yaml", done.stdout)
     assert code == 0 and findings.count(" value: ") == 4, findings
 
@@ -153,7 +154,11 @@ def test_every_other_group_is_listed_with_its_reason_and_the_next_command(site, 
     site.run("owned", objects.workload("owned", owner=operator))
     site.run("twins", objects.workload("db", 1, "StatefulSet"), host=name_of)
     objects.workload("db", 1, "StatefulSet", "staging")
-    gantry.command("group", "create", "stopped", "-n", site.broker.namesrv)
+    gantry.command("group", "create", "unused", "-n", site.broker.namesrv)
+    stopped = Group(site.broker)
+    stopped.name = "stopped"
+    stopped.run("group", "create", "stopped")
+    stopped.commit("orders")
     done = site.init("--all", "--namespace", "shop")
     assert list(objects_of(done)) == ["good"]
     for expected in (
@@ -161,12 +166,13 @@ def test_every_other_group_is_listed_with_its_reason_and_the_next_command(site, 
         f"Next: gantry init --namesrv {site.broker.namesrv} -g 'on|host' --deployment NAME",
         "the ready pods of Deployment shop/uneven have between 0 and 1 of its members",
         "Deployment shop/owned, which an operator's Pipeline owns",
-        "-g owned --scale-target",
+        "-g owned --scale-target example.com/v1/Pipeline/etl --namespace shop",
+        "-g uneven --deployment uneven --namespace shop",
         "2 pods have the name or address db-0",
-        "behind Apache's proxy): stopped",
+        "behind Apache's proxy): stopped\n",
         "Not selected: the workloads of 1 group",
     ):
-        assert expected in done.stderr and expected in done.stdout
+        assert expected in done.stderr
     nothing = site.init("--all", "--name", "uneven")
     assert (nothing.returncode, nothing.stdout) == (1, "") and "no ScaledObject was written" in nothing.stderr
     assert site.init("--all", "--namespace", "misspelled").returncode == 2
@@ -217,7 +223,7 @@ def test_other_autoscalers_are_listed_until_they_are_taken_over(site, objects):
     assert found["by-cpu"]["spec"]["advanced"]["horizontalPodAutoscalerConfig"]["name"] == "old"
     assert found["timed"]["spec"]["triggers"][0] == CRON and groups_of(found["timed"]) == {"by-time": 1}
     assert found["timed"]["metadata"]["annotations"] == {"team": "a", "gantry/cpu-request": "250m"}
-    for expected in ("get hpa rps -o yaml | gantry init", "sum has a formula", "list scaledobjects too"):
+    for expected in ("rps has a metric that a ScaledObject cannot keep", "sum has a formula", "list scaledobjects too"):
         assert expected in done.stderr
 
 
@@ -235,7 +241,7 @@ def test_a_second_cluster_adds_its_triggers_to_the_applied_object(site, objects,
     first = site.init("--all").stdout.replace('targetDelaySeconds: "60"', 'targetDelaySeconds: "45"')
     objects.apply(first)
     again = site.init("--all")
-    assert (again.returncode, again.stdout) == (0, "") and "each group has a trigger" in again.stderr
+    assert objects_of(again)["worker"] == yaml.safe_load(first) and "Unchanged: Deployment shop/worker" in again.stderr
     with Site(tmp_path, objects, queues=16) as second:
         second.run("mirrored", pods)
         done = second.init("--all")
@@ -243,7 +249,7 @@ def test_a_second_cluster_adds_its_triggers_to_the_applied_object(site, objects,
         old, new = merged["spec"]["triggers"]
         assert old == yaml.safe_load(first)["spec"]["triggers"][0]
         assert new["metadata"]["nameServers"] == second.broker.namesrv
-        assert bounds_of(merged) == (1, 8) and "could use 16 replicas" in done.stdout
+        assert bounds_of(merged) == (1, 8) and "could use 16 replicas" in done.stderr
 
 
 def test_a_directory_collects_all_clusters_and_keeps_edits(site, objects, tmp_path):
@@ -293,7 +299,7 @@ def test_a_single_init_finds_its_workload_and_the_other_groups(site, objects):
     objects.apply(site.init("-g", "pay").stdout)
     triggers = objects_of(site.init("-g", "pay", "--target-delay", "30s"))["billing"]["spec"]["triggers"]
     delays = [(one["metadata"]["consumerGroup"], one["metadata"]["targetDelaySeconds"]) for one in triggers]
-    assert delays == [("refund", "60"), ("pay", "30")]
+    assert delays == [("pay", "30"), ("refund", "60")]
 
 
 def test_standard_input_takes_the_outputs_of_several_commands(site, objects):
@@ -302,6 +308,17 @@ def test_standard_input_takes_the_outputs_of_several_commands(site, objects):
     command = [gantry.path(), "init", "-n", site.broker.namesrv, "--all", "--workloads", "-", "--watch", "0s"]
     done = subprocess.run(command, input=text, capture_output=True, text=True, check=False, timeout=60)
     assert list(objects_of(done)) == ["billing"]
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
+def test_the_utf16_of_powershell_gives_the_same_objects(site, objects, encoding):
+    site.run("pay", objects.workload("billing"))
+    clean = site.init("--all")
+    file = site.directory / "cluster.json"
+    file.write_bytes(("\ufeff" + file.read_text().replace("\n", "\r\n")).encode(encoding))
+    done = gantry.command("init", "-n", site.broker.namesrv, "--all", "--workloads", file, "--watch", "0s")
+    assert list(objects_of(done)) == ["billing"]
+    assert done.stdout == clean.stdout
 
 
 @pytest.mark.parametrize(
