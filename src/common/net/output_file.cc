@@ -25,21 +25,21 @@ std::optional<FileStatus> status_of_path(const std::string& path) {
   return ::stat(path.c_str(), &status) == 0 ? std::optional(status) : std::nullopt;
 }
 
-std::optional<FileStatus> status_of_stream(std::FILE* stream) {
+std::optional<FileStatus> status_of_descriptor(int descriptor) {
   FileStatus status{};
-  return ::fstat(::fileno(stream), &status) == 0 ? std::optional(status) : std::nullopt;
+  return ::fstat(descriptor, &status) == 0 ? std::optional(status) : std::nullopt;
 }
 
 bool is_same_inode(const FileStatus& file, const std::optional<FileStatus>& other) {
   return other && other->st_dev == file.st_dev && other->st_ino == file.st_ino;
 }
 
-// Standard output or standard error, if it leads to this file, or else null.
-std::FILE* standard_stream_to(const FileStatus& file) {
-  for (std::FILE* stream : {stdout, stderr}) {
-    if (is_same_inode(file, status_of_stream(stream))) return stream;
+// The descriptor of standard output or standard error, if that leads to this file.
+std::optional<int> standard_stream_to(const FileStatus& file) {
+  for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) {
+    if (is_same_inode(file, status_of_descriptor(stream))) return stream;
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 // The name at the end of a chain of symbolic links. Unlike canonical(), this also follows a link to a missing file.
@@ -57,7 +57,7 @@ std::filesystem::path final_link_target(std::filesystem::path path) {
 SystemError check_write_access(const std::string& path) {
   if (const auto file = status_of_path(path)) {
     if (S_ISDIR(file->st_mode)) return EISDIR;
-    return standard_stream_to(*file) != nullptr || ::access(path.c_str(), W_OK) == 0 ? 0 : errno;
+    return standard_stream_to(*file) || ::access(path.c_str(), W_OK) == 0 ? 0 : errno;
   }
   if (errno != ENOENT) return errno;
   const std::filesystem::path directory = final_link_target(path).parent_path() / ".";
@@ -111,8 +111,8 @@ SystemError store_output(const std::string& path, std::string_view text) {
   const std::filesystem::path target = final_link_target(path);
   const std::optional<FileStatus> old = status_of_path(path);
   if (!old) return replace_by_rename(target, text, old);
-  if (std::FILE* stream = standard_stream_to(*old))
-    return std::fflush(stream) == 0 ? write_whole_text(::fileno(stream), text) : errno;
+  if (const auto stream = standard_stream_to(*old))
+    return std::fflush(stdout) == 0 ? write_whole_text(*stream, text) : errno;
   if (!S_ISREG(old->st_mode))
     return with_file_for_writing(path, 0, [&](int file) { return write_whole_text(file, text); });
   // A rename would cut off a file's other hard links. It is not allowed for a file that is a mount point, belongs to
@@ -135,7 +135,7 @@ Result<void> check_output_file(const std::string& path, std::span<const std::str
   // A terminal can be both the input and the output.
   if (const auto file = status_of_path(path); file && S_ISREG(file->st_mode)) {
     for (const std::string& input : inputs) {
-      if (!is_same_inode(*file, input == "-" ? status_of_stream(stdin) : status_of_path(input))) continue;
+      if (!is_same_inode(*file, input == "-" ? status_of_descriptor(STDIN_FILENO) : status_of_path(input))) continue;
       return fail(Errc::invalid_argument, "writing {} would overwrite {}; choose another file", path,
                   input == "-" ? "standard input" : "the input " + input);
     }
