@@ -76,7 +76,7 @@ class ModelBuilder {
   void note(std::string sentence) { result_.notes.push_back(std::move(sentence)); }
 
   Result<void> build_into(GroupModels& models) {
-    const auto too_short = fail(Errc::not_found, "its series cover less than {}", duration_text(kCoveredSecondsMin));
+    auto too_short = fail(Errc::not_found, "its series cover less than {}", duration_text(kCoveredSecondsMin));
     if (covered_.empty()) return too_short;
     describe_history();
     if (memberless_messages() > kMemberlessShareMax * sum_of(flow_.total.consumed)) {
@@ -112,6 +112,7 @@ class ModelBuilder {
     if (rate() == 0) return fail(Errc::not_found, "it consumed too rarely or too briefly to prove a rate");
     if (auto checked = check_by_replay(); !checked) return checked;
     models.proven = finished_model();
+    models.proven->decides_lateness = !models.with_batches;
     if (!model_.rate.is_measured) models.proven->rate.per_member = std::max(rate(), rate_with_most_partitions());
     return {};
   }
@@ -131,7 +132,8 @@ class ModelBuilder {
     const Flow& total = flow_.total;
     const std::size_t first = commits_end(total), last = covered_.back();
     std::size_t waiting_from = last + 1;
-    for (std::size_t i = last + 1; i-- > first && (total.lag[i] > 0 || std::isnan(flow_.members[i]));) waiting_from = i;
+    const auto may_wait = [&](std::size_t step) { return total.lag[step] > 0 || std::isnan(flow_.members[step]); };
+    while (waiting_from > first && may_wait(waiting_from - 1)) --waiting_from;
     const double seconds = static_cast<double>(last + 1 - waiting_from) * step_s();
     if (seconds >= std::max(kStuckSecondsMin, assumptions_.target_s()) && total.lag[last] > total.lag[waiting_from]) {
       result_.is_stuck = true;

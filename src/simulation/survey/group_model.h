@@ -20,7 +20,8 @@ struct GroupModel {
   std::optional<Skew> skew;
   double commit_interval_s = 0;
   ProvenRate rate;
-  bool counts_batches = false;  // as GroupModels::with_batches does
+  bool counts_batches = false;   // as GroupModels::with_batches does
+  bool decides_lateness = true;  // not if another model counts batches
 };
 
 // What a history shows of a group as it ran. It needs no model.

@@ -16,7 +16,8 @@ constexpr double kDefaultReplicasMax = 100;  // as in `gantry init`
 constexpr double kSpareFactorMin = 1.05, kSpareFactorMax = 1.25;
 constexpr double kBatchHeightFactor = 3;  // times the median load
 constexpr double kBatchMessagesShare = 0.1;
-constexpr double kSpeedMin = 0.001;  // The simulator divides by the capacity.
+constexpr double kVisibleBatchSteps = 5;  // A shorter batch has no clear height.
+constexpr double kSpeedMin = 0.001;       // The simulator divides by the capacity.
 constexpr double kCommitSecondsMin = 5;
 constexpr double kCommitShareMax =
     0.75;  // of the target. `gantry init` advises half, but this interval is an estimate.
@@ -65,6 +66,7 @@ class Predictor {
   // `has_own_limits`, the policy's limits are only the survey's assumption.
   void run(bool has_own_limits) {
     const Simulated simulated = simulate();
+    const double batch_steps = mean_batch_steps();
     sizes_.predicted = has_own_limits ? within_limits(sizes_.real, policy_.spec) : sizes_.real;
     result_.predicted = result_.real;
     const bool is_cut =
@@ -76,11 +78,12 @@ class Predictor {
       doubt_late_share();
     } else if (result_.misses_target()) {
       doubt_late_share();
-    } else if (model_.counts_batches) {
+    } else if (model_.counts_batches || batch_steps > 0) {
       // Faster members than proven would be scaled in, and then meet the batches like this.
       count_late(simulated);
+      if (!result_.meets_target() || batch_steps > 0) doubt_late_share();
     }
-    doubt_batches(simulated);
+    if (batch_steps > 0 && result_.meets_target()) doubt_batches(batch_steps);
     result_.set_sizes(sizes_);
   }
 
@@ -150,7 +153,7 @@ class Predictor {
   }
 
   void doubt_late_share() {
-    if (result_.may_be_late) {
+    if (result_.may_be_late && model_.decides_lateness) {
       // At a lower bound, the peak takes all the members' time, so even the backlog of one rebalance would last for
       // hours. The saving stays that of the proven rate.
       const double peak_share =
@@ -174,20 +177,25 @@ class Predictor {
     result_.may_be_late = true;
   }
 
-  bool comes_in_batches() const {
+  // The mean length of the load's batches, or 0 if they hold few of its messages.
+  double mean_batch_steps() const {
     const Values rates = covered_load().rates;
     const double usual_max = kBatchHeightFactor * median_of(rates);
-    double in_batches = 0;
-    for (const double rate : rates) in_batches += rate > usual_max ? rate : 0;
-    return in_batches > kBatchMessagesShare * sum_of(rates);
+    double messages = 0, steps = 0, batches = 0;
+    for (std::size_t i = 0; i < rates.size(); ++i) {
+      if (rates[i] <= usual_max) continue;
+      messages += rates[i];
+      ++steps;
+      if (i == 0 || rates[i - 1] <= usual_max) ++batches;
+    }
+    return messages > kBatchMessagesShare * sum_of(rates) ? steps / batches : 0;
   }
 
   // A batch's late share depends on the second in which it starts, and on its height, which a step blurs.
-  void doubt_batches(const Simulated& simulated) {
-    if (!result_.meets_target() || !comes_in_batches()) return;
+  void doubt_batches(double batch_steps) {
     if (result_.predicted->late_share > kLateShareMax / 2) {
       result_.notes.emplace_back("Its batches would meet the target, but too narrowly to be sure.");
-    } else if (step_s() > assumptions_.target_s() && simulated.late_share_of_shortest_bursts > kReplayErrorMax) {
+    } else if (step_s() > assumptions_.target_s() && batch_steps < kVisibleBatchSteps) {
       result_.notes.emplace_back("Its samples are too far apart to show its batches, which might miss the target.");
     } else {
       return;
@@ -229,7 +237,7 @@ GroupModels record_into(Prediction& prediction, const GroupHistory& history, con
 }
 
 // The history cannot tell which of the two models is right, so the higher cost counts. The batches decide
-// whether it would be late, unless that is certain without them.
+// whether it would be late.
 void add_risk_of_batches(const Prediction& with_batches, Prediction& prediction) {
   const GroupResult& other = with_batches.result;
   GroupResult& result = prediction.result;
@@ -237,7 +245,6 @@ void add_risk_of_batches(const Prediction& with_batches, Prediction& prediction)
     prediction.sizes.predicted = with_batches.sizes.predicted;
     result.set_sizes(prediction.sizes);
   }
-  if (result.misses_target()) return;
   result.predicted->late_share = other.predicted->late_share;
   if (other.meets_target()) {
     result.notes = other.notes;
@@ -261,7 +268,8 @@ Prediction predict_under(const GroupHistory& history, const Assumptions& assumpt
     return prediction;
   };
   Prediction prediction = predict_with(*models.proven);
-  if (models.with_batches) add_risk_of_batches(predict_with(*models.with_batches), prediction);
+  if (models.with_batches && !prediction.result.misses_target())
+    add_risk_of_batches(predict_with(*models.with_batches), prediction);
   return prediction;
 }
 

@@ -116,8 +116,7 @@ TimedLoad timed(const Load& load, const Grid& grid, bool shortens_bursts) {
 // A history cannot show whether a burst filled its step. A shorter one can make the scaler keep more replicas in
 // reserve, so the outcome that costs more counts.
 simulator::Outcome costlier_outcome(const simulator::Policy& policy, const simulator::Workload& workload,
-                                    const Load& load, const Grid& grid, double target_ms,
-                                    double& late_share_of_shortest_bursts) {
+                                    const Load& load, const Grid& grid, double target_ms) {
   const auto simulate = [&](const TimedLoad& one) {
     return simulator::simulate(policy, one.rates, workload, {.target_ms = target_ms, .speeds = one.speeds});
   };
@@ -125,7 +124,6 @@ simulator::Outcome costlier_outcome(const simulator::Policy& policy, const simul
   simulator::Outcome outcome = simulate(even);
   if (bursty.speeds.size() == even.speeds.size()) return outcome;
   simulator::Outcome other = simulate(bursty);
-  late_share_of_shortest_bursts = other.late_share.value_or(0);
   return other.replica_hours > outcome.replica_hours ? std::move(other) : std::move(outcome);
 }
 
@@ -147,9 +145,7 @@ Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Wor
                            const Grid& grid, double target_ms) {
   const ThinnedLoad thinned =
       thin_load(load, grid, workload.capacity, workload.capacity * useful_replicas(policy, workload));
-  Simulated simulated;
-  const simulator::Outcome outcome =
-      costlier_outcome(policy, workload, thinned, grid, target_ms, simulated.late_share_of_shortest_bursts);
+  const simulator::Outcome outcome = costlier_outcome(policy, workload, thinned, grid, target_ms);
 
   Values replicas(thinned.rates.size()), late(thinned.rates.size());
   for (std::size_t i = 0; i < replicas.size(); ++i) {
@@ -165,6 +161,7 @@ Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Wor
   }
   // The simulator counts the late messages of the whole run. They are spread over the times at which any were late.
   const double all_late = outcome.late_share.value_or(0) * sum_of(thinned.rates), weights = sum_of(late);
+  Simulated simulated;
   for (const std::size_t stand_in : thinned.stand_ins) {
     simulated.replicas.push_back(replicas[stand_in]);
     simulated.late.push_back(weights > 0 ? all_late * late[stand_in] / weights : all_late / std::ssize(late));

@@ -18,9 +18,8 @@ struct Load {
 
 // The same.
 struct Simulated {
-  Values replicas;                           // the mean
-  Values late;                               // the messages a second that were handled late
-  double late_share_of_shortest_bursts = 0;  // of the whole run, if every burst was as short as it can have been
+  Values replicas;  // the mean
+  Values late;      // the messages a second that were handled late
 };
 
 // The most work that the group can do, in replicas. Its busiest partition limits that.

@@ -3,6 +3,7 @@
 import base64
 import itertools
 import json
+import re
 import threading
 import time
 
@@ -64,6 +65,12 @@ def test_idle_groups_cost_no_queries(url):
     assert idle == ["its committed offsets never moved"] * IDLE
     assert not any("idle" in request.query for request in requests) and done.stderr == ""
     assert "active" in requests[IN_A_BATCH].query
+
+
+def test_the_report_names_every_group(url, tmp_path):
+    survey(url, "--report", tmp_path / "page.html")
+    names = set(re.findall(r"\b(?:active|idle)-\d+\b", (tmp_path / "page.html").read_text()))
+    assert len(names) == ACTIVE + IDLE
 
 
 @pytest.mark.parametrize(
