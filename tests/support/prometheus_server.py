@@ -40,11 +40,13 @@ def backfill(directory: pathlib.Path, lines: Iterable[str]) -> None:
 
 
 @contextlib.contextmanager
-def serving(directory: pathlib.Path, targets: Sequence[str] = (), more_flags: Sequence[str] = ()) -> Iterator[str]:
-    """Yields the URL. Targets are scraped every 15 s."""
+def serving(
+    directory: pathlib.Path, targets: Sequence[str] = (), more_flags: Sequence[str] = (), scrape_s: int = 15
+) -> Iterator[str]:
+    """Yields the URL."""
     directory.mkdir(parents=True, exist_ok=True)
     address = ports.free_address()
-    job = {"job_name": "exporter", "scrape_interval": "15s", "static_configs": [{"targets": list(targets)}]}
+    job = {"job_name": "exporter", "scrape_interval": f"{scrape_s}s", "static_configs": [{"targets": list(targets)}]}
     (directory / "config").write_text(json.dumps({"scrape_configs": [job]}))
     flags = [f"--config.file={directory}/config", f"--storage.tsdb.path={directory}/data"]
     process = Process(["prometheus", *flags, *more_flags, f"--web.listen-address={address}"])
