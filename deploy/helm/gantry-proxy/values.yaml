@@ -70,6 +70,7 @@ brokerPorts: {}
 #  broker-a: 8081
 # FROM-TO: a port for every broker that the proxy discovers. Allow two ports per broker. "": none.
 # auto: 19700-19763 with a ClusterIP Service, unless you set advertise or brokerPorts, or their flags in extraArgs.
+# It adds no ports to a Service that Helm finds without them, because a rollback would then fail sends for 30 s.
 brokerPortRange: auto
 
 # What clients are told in the brokers' place, host:port. Empty: the Service's name, by which a client whose pod has gone comes to another

@@ -35,6 +35,12 @@ app.kubernetes.io/component: proxy
   {{- range list .Values.port (sub .Values.port 2) .Values.admin.port (.Values.grpc).port -}}
     {{- if and (ge (int .) $from) (le (int .) $to) }}{{ $isDefault = false }}{{ end -}}
   {{- end -}}
+  {{- /* A rollback would remove added ports while clients still have them in their routes. */ -}}
+  {{- with lookup "v1" "Service" .Release.Namespace (include "gantry-proxy.name" .) -}}
+    {{- $names := list -}}
+    {{- range .spec.ports }}{{ $names = append $names .name }}{{ end -}}
+    {{- if not (has (printf "broker-%d" $from) $names) }}{{ $isDefault = false }}{{ end -}}
+  {{- end -}}
   {{- if $isDefault }}{{ $from }}-{{ $to }}{{ end -}}
 {{- end -}}
 {{- end -}}
