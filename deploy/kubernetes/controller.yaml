@@ -33,22 +33,7 @@ spec:
     - ports:
         - {port: http, protocol: TCP}
   egress:
-    - ports: # DNS
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-    - to: # the other controllers
-        - podSelector:
-            matchLabels:
-              app.kubernetes.io/name: gantry-controller
-              app.kubernetes.io/instance: gantry-controller
-              app.kubernetes.io/component: controller
-      ports:
-        - {port: controller, protocol: TCP}
-    - ports: # brokers, to tell them of a new master, and their name servers
-        - {port: 10911, protocol: TCP}
-        - {port: 9876, protocol: TCP}
+    - {}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

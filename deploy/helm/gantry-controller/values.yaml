@@ -92,10 +92,10 @@ networkPolicy:
   #  - ipBlock: {cidr: 10.0.5.0/24}
   # Namespaces that may scrape metrics and read the page, beside the release's own; empty: all.
   metricsNamespaces: []
-  # Ports on which brokers are told of a new master, anywhere.
-  brokerPorts: [10911]
-  # Ports of the name servers, anywhere. The leader checks that they name a new master before it notifies the slaves.
-  nameServerPorts: [9876]
+  # The ports of the brokers and of their name servers, anywhere. If both lists are empty, the pods may connect to any
+  # port. If only one is, it stands for the usual port: 10911 or 9876.
+  brokerPorts: []
+  nameServerPorts: []
 
 serviceMonitor:
   enabled: false # needs the CRD of the Prometheus operator

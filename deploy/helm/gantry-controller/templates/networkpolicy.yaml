@@ -35,6 +35,9 @@ spec:
         {{- end }}
       {{- end }}
   egress:
+    {{- if not (or .Values.networkPolicy.brokerPorts .Values.networkPolicy.nameServerPorts) }}
+    - {}
+    {{- else }}
     {{- include "gantry-controller.egressToDns" . | nindent 4 }}
     - to: # the other controllers
         - podSelector:
@@ -43,7 +46,8 @@ spec:
       ports:
         - {port: controller, protocol: TCP}
     - ports: # brokers, to tell them of a new master, and their name servers
-        {{- range concat (.Values.networkPolicy.brokerPorts | default list) (.Values.networkPolicy.nameServerPorts | default list) }}
+        {{- range concat (.Values.networkPolicy.brokerPorts | default (list 10911)) (.Values.networkPolicy.nameServerPorts | default (list 9876)) }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
+    {{- end }}
 {{- end }}

@@ -216,15 +216,29 @@ def test_the_hardened_controller_admits_its_peers_and_the_brokers(helm):
     assert [one for one in arguments_of(objects) if "--user" in one] == ["--user-file=/etc/gantry/operator"]
 
 
-def test_the_controller_can_reach_brokers_with_acl_and_their_name_servers(helm):
+def test_the_controller_can_reach_brokers_with_acl(helm):
     objects = render_role(helm, "controller", {"brokerUser": {"secretName": "key"}})
 
     (pod,) = pods(objects)
     (volume,) = [one["name"] for one in pod["volumes"] if one.get("secret", {}).get("secretName") == "key"]
     (path,) = [one["mountPath"] for one in pod["containers"][0]["volumeMounts"] if one["name"] == volume]
     assert f"--broker-user-file={path}" in arguments_of(objects)
-    (policy,) = of_kind(objects, "NetworkPolicy")
-    assert [one["port"] for one in policy["spec"]["egress"][-1]["ports"]] == [10911, 9876]
+
+
+@pytest.mark.parametrize(
+    ("given", "ports"),
+    [
+        ({}, None),
+        ({"brokerPorts": [30911]}, [30911, 9876]),
+        ({"nameServerPorts": [19876]}, [10911, 19876]),
+        ({"brokerPorts": [30911], "nameServerPorts": [19876]}, [30911, 19876]),
+    ],
+)
+def test_the_controllers_egress_is_restricted_only_where_ports_are_given(helm, given, ports):
+    (policy,) = of_kind(render_role(helm, "controller", {"networkPolicy": given}), "NetworkPolicy")
+
+    last = policy["spec"]["egress"][-1]
+    assert ([one["port"] for one in last["ports"]] if last else None) == ports
 
 
 def observing(**metadata):
