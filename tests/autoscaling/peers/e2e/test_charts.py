@@ -377,6 +377,17 @@ def test_an_upgrade_keeps_names_and_selectors(new_releases, tmp_path, role):
     assert pod["containers"][0]["securityContext"]["readOnlyRootFilesystem"]
 
 
+@pytest.mark.parametrize("has_ports", [False, True])
+def test_an_upgrade_neither_adds_nor_removes_the_default_broker_ports(new_releases, has_ports):
+    releases, chart = new_releases(), CHARTS / "gantry-proxy"
+    output(releases.run("install", chart, REQUIRED["proxy"] | ({} if has_ports else {"brokerPortRange": ""})))
+
+    output(releases.run("upgrade", chart, REQUIRED["proxy"], "--reset-values"))
+
+    (pod,) = pods(releases.objects("deployments"))
+    assert ("--broker-ports=19700-19763" in pod["containers"][0]["args"]) == has_ports
+
+
 def test_a_released_subchart_keeps_its_names_when_others_join(new_releases, tmp_path):
     releases = new_releases()
     output(
