@@ -102,7 +102,7 @@ def test_the_shared_port_counts_and_logs_what_exceeds_its_buffer(binary, cluster
         producer.stop().result()
 
 
-VERSIONS = [(version, False) for version in ("4.9.8", "5.0.0", "5.1.4", "5.2.0", "5.4.0", "5.5.1")]
+VERSIONS = [(version, False) for version in ("4.8.0", "4.9.7", "5.0.0", "5.1.4", "5.4.0", "5.5.1")]
 VERSIONS += [("5.4.0", True), ("5.5.1", True)]
 
 
