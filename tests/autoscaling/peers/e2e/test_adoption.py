@@ -210,6 +210,13 @@ def test_an_hpa_is_taken_over_and_given_back(cluster):
     cluster.kubectl("delete", "hpa", "old")
 
 
+def test_a_second_init_keeps_the_edits_of_the_applied_object(cluster):
+    manifest = cluster.init("--deployment", "shop", "--min-replicas", "1")
+    manifest["spec"]["triggers"][0]["metadata"] |= {"targetDelaySeconds": "20", "replicaCapacity": "7"}
+    with cluster.applied(manifest):
+        assert cluster.init("--deployment", "shop") == manifest
+
+
 def test_a_rollout_is_scaled(cluster):
     scale = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}
     version = {"name": "v1alpha1", "served": True, "storage": True, "subresources": {"scale": scale}}
