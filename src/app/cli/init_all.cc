@@ -353,14 +353,14 @@ class InitAllRun {
     return {};
   }
 
-  // Fails only if the output is incomplete.
+  // Fails only if the output is incomplete, or if the options for the only workload contradict each other.
   Result<void> write_one(const init::ObjectId& id) {
     Result<void> done;
     if (const auto found = adoptions_.find(id); found != adoptions_.end()) {
       const init::Workload& workload = found->second.workload;
       if (!workload.applied.empty() || !workload.groups.empty()) {
         done = workload.applied.empty() ? write_new(id, found->second) : write_update(id, found->second);
-        if (done) return {};
+        if (done || (rules_.replaces_values && done.error().code == Errc::invalid_argument)) return done;
         list_workload(id, {done.error().message});
       }
     }

@@ -10,7 +10,7 @@ namespace gantry::cli {
 namespace {
 
 constexpr const char* kRepeatedFlags[] = {"--exclude-group", "--max-replicas", "--offset-reset-policy",
-                                          "--target-delay", "--watch"};
+                                          "--target-delay"};
 
 std::string given_text(const InitOptions& options, const std::string& flag) {
   const auto found = options.given.find(flag);
@@ -33,6 +33,7 @@ std::string next_command(const InitOptions& options, const init::Inventory& inve
     arguments += " --workloads -";
   }
   for (const char* flag : kRepeatedFlags) arguments += step.repeats_options ? given_text(options, flag) : "";
+  arguments += given_text(options, "--watch");
   if (step.arguments.starts_with("--all")) arguments += given_text(options, "--output-dir");
   return fmt::format("{}{}{} init{} {}", input, input.empty() ? "" : " | ",
                      is_in_scaler ? exec_in_scaler(options.request.scaler_address) : "gantry",

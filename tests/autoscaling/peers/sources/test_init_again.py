@@ -227,6 +227,11 @@ def test_options_replace_values_only_for_one_exact_name(site, objects):
         done = site.init(*selection, *flags)
         assert values(objects_of(done)["billing"]) == ("30", (2, 6))
         assert "not applied" not in done.stderr
+    for selection in (["--all", "--name", "billing"], ["-g", "pay"]):
+        objects.apply(site.init(*selection, "--min-replicas", 4).stdout)
+        done = site.init(*selection, "--max-replicas", 2)
+        assert (done.returncode, done.stdout) == (2, "")
+    objects.apply(yaml.safe_dump(before["billing"]))
     assert "not applied" not in site.init("--all", "--target-delay", "1m").stderr
 
     objects.workload("billing", namespace="staging")
