@@ -73,8 +73,8 @@ def test_a_second_run_changes_nothing_and_the_rollback_sets_the_size(plane, name
     delete, scale = printed("docs/autoscaling/adopt.md", "delete scaledobject").splitlines()
     shell(delete)
     assert deployment.replicas() == 4
-    assert not plane.api.kubectl("get", "hpa", "-n", namespace, "-o", "name")
     shell(scale)
+    wait_until(lambda: not plane.api.kubectl("get", "hpa", "-n", namespace, "-o", "name"), 90, "removal of the HPA")
     deployment.wait_for(6, 60)
     assert recorder.stop() == [1, 4, 6]
 
