@@ -15,6 +15,7 @@ import pytest
 from support import gantry as commands
 from support import ports
 from support.init_groups import Group
+from support.kube_objects import Objects
 
 POLICY = pathlib.Path(__file__).resolve().parents[4] / "examples/policies/threshold.yaml"
 DAYS, NIGHT, DAY = 14, 20, 400  # The rates alternate every twelve hours.
@@ -220,6 +221,24 @@ def test_init_is_not_misled_by_a_backward_step_or_a_collection_cycle(recorded, g
     group.commit(group.topic(4, topic))
     text = group.init("--prometheus", recorded, "--range=1d", "--capacity=40", "--replicas=4").stdout
     assert "up to 50 messages a second" in text and "(50 % fewer replica-hours)" in text, text
+
+
+def test_init_simulates_an_existing_object_with_its_own_values(recorded, group, tmp_path):
+    group.commit(group.topic(4, "collected-late"))
+    objects = Objects()
+    objects.workload("worker", 4)
+
+    def simulated(*arguments):
+        workloads = objects.write(tmp_path / "cluster.json")
+        text = group.init("--prometheus", recorded, "--range=1d", "--workloads", workloads, *arguments).stdout
+        return text, re.findall("^# (?:Simulated with|Not simulated).*", text, re.MULTILINE)
+
+    manifest, results = simulated("--capacity=40", "--target-delay=90s")
+    objects.apply(manifest)
+    assert len(results) == 2
+    assert simulated()[1] == results
+    del objects.items[-1]["spec"]["triggers"][0]["metadata"]["targetDelaySeconds"]
+    assert simulated()[1] == ["# Not simulated: the group's trigger has no delay target; set --target-delay"]
 
 
 def test_init_merges_two_exporters_with_a_short_history(recorded, group):
