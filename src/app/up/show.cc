@@ -9,6 +9,7 @@
 #include "net/clock.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
+#include "scaling/delay_behavior.h"
 #include "triggers/delay_report.h"
 #include "up/problems.h"
 
@@ -105,7 +106,9 @@ void Show::make_runners() {
     targets_.push_back(target);
     runners_.push_back(std::make_shared<autoscaler::ScaledObjectRunner>(
         io_, object, plan_.specs[i], target_of(target),
-        [this, i, target](std::size_t index) { return read_input(&plan_.inputs[i].scaled_on[index], target); }));
+        [this, i, target](std::size_t index) {
+          return read_input(&plan_.inputs[i].scaled_on[index], target, scaling::timing_of(plan_.specs[i]));
+        }));
   }
 }
 
@@ -115,7 +118,7 @@ Result<void> Show::make_scaled_jobs() {
     auto made = ScaledJob::create(
         io_, plan_.manifest, object, plan_.job_specs[i], plan_.job_inputs[i].consumer_group(object.metadata.name),
         plan_.worker_environment,
-        [this, i](std::size_t index) { return read_input(&plan_.job_inputs[i].scaled_on[index], nullptr); },
+        [this, i](std::size_t index) { return read_input(&plan_.job_inputs[i].scaled_on[index], nullptr, {}); },
         witness_ ? &*witness_ : nullptr);
     if (!made) return std::unexpected(made.error());
     scaled_jobs_.push_back(std::move(*made));
@@ -155,16 +158,18 @@ std::vector<DelayTarget> Show::delay_targets() const {
   return targets;
 }
 
-awaitable<scaling::TriggerReading> Show::read_input(const Input* input, const workload::Deployment* target) {
+awaitable<scaling::TriggerReading> Show::read_input(const Input* input, const workload::Deployment* target,
+                                                    scaling::HpaTiming hpa) {
   if (input->kind != Input::Kind::source) co_return replica_monitor_.read(*target, *input);
   if (input->info.delay.enabled()) pass_workloads();
-  bound_.at(input)->set_scale([input, target] {
+  bound_.at(input)->set_scale([input, target, hpa] {
     using enum triggers::Scale::Kind;
     if (target == nullptr) return triggers::Scale{jobs};
     const scaling::MetricSpec& metric = input->spec.metrics.front();
     triggers::Scale scale{metric.target_type == scaling::TargetType::average_value ? per_replica : total,
                           target->desired()};
     if (input->definition.target_in_hpa) scale.target = metric.target;
+    scale.hpa = hpa;
     return scale;
   });
   auto read = co_await bound_.at(input)->read(kReadingMaxAge);

@@ -106,7 +106,8 @@ class Show {
   // No worker is about to end, and to say its last words.
   bool all_have_spoken() const;
   autoscaler::ScaleTarget target_of(workload::Deployment* deployment);
-  boost::asio::awaitable<scaling::TriggerReading> read_input(const Input* input, const workload::Deployment* target);
+  boost::asio::awaitable<scaling::TriggerReading> read_input(const Input* input, const workload::Deployment* target,
+                                                             scaling::HpaTiming hpa);
   boost::asio::awaitable<void> run();
   boost::asio::awaitable<void> create_topics();
   boost::asio::awaitable<void> sample();

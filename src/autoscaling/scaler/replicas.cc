@@ -101,6 +101,12 @@ double scale_down_tolerance(const json::object* spec) {
   return quantity ? quantity->value : scaling::kDefaultHpaTolerance;
 }
 
+// The same holds for the window.
+double scale_down_window_s(const json::object* spec) {
+  const json::object* rules = object_in(object_in(spec, "behavior"), "scaleDown");
+  return count_in(rules, "stabilizationWindowSeconds").value_or(scaling::HpaTiming::kDefaultWindowSeconds);
+}
+
 std::vector<const json::object*> objects_in(const json::object* parent, std::string_view key) {
   std::vector<const json::object*> objects;
   for (const json::value& item : items_in(parent, key)) {
@@ -204,6 +210,7 @@ void Replicas::put_hpa(const json::object& object) {
   to.created_ms = created_ms(metadata);
   to.max = count_in(object_in(object, "spec"), "maxReplicas");
   to.tolerance = scale_down_tolerance(object_in(object, "spec"));
+  to.window_s = scale_down_window_s(object_in(object, "spec"));
   to.metrics = metric_identities(object_in(object, "spec"));
   const auto metrics = objects_in(object_in(object, "spec"), "metrics");
   to.has_only_resources =
@@ -260,7 +267,8 @@ std::optional<scaling::WorkloadSize> Replicas::Hpa::workload() const {
 std::optional<scaling::WorkloadSize> Replicas::workload_of(const std::string& namespace_,
                                                            const std::string& name) const {
   const auto object = scaled_objects_.kept.find(Name(namespace_, name));
-  if (object == scaled_objects_.kept.end()) return std::nullopt;
+  // Without access, the last size would be out of date after the next change, and a request for it would undo that.
+  if (object == scaled_objects_.kept.end() || !unknown_.empty()) return std::nullopt;
   const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
   if (hpa == hpas_.kept.end()) return std::nullopt;
   return hpa->second.current ? hpa->second.workload() : original_workload(object->second, hpa->second);
@@ -278,7 +286,7 @@ std::optional<scaling::WorkloadSize> Replicas::workload_by_metric(const std::str
                                                                   std::string_view metric,
                                                                   std::string_view selector) const {
   const Hpa* found = only_hpa_with(namespace_, fmt::format("{}?{}", metric, selector));
-  return found == nullptr ? std::nullopt : found->workload();
+  return found == nullptr || !unknown_.empty() ? std::nullopt : found->workload();
 }
 
 const Replicas::Hpa* Replicas::only_hpa_with(const std::string& namespace_, const std::string& identity) const {
@@ -297,9 +305,10 @@ triggers::Scale Replicas::scale_of(const std::string& namespace_, const std::str
   if (object == scaled_objects_.kept.end())
     return unknown_.empty() ? triggers::Scale{triggers::Scale::Kind::jobs} : triggers::Scale();
   triggers::Scale scale{object->second.scale_kind};
-  if (const auto size = workload_of(namespace_, name); size && unknown_.empty()) scale.replicas = size->desired;
+  if (const auto size = workload_of(namespace_, name); size) scale.replicas = size->desired;
   const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
   if (hpa != hpas_.kept.end()) scale.tolerance = hpa->second.tolerance;
+  if (hpa != hpas_.kept.end() && unknown_.empty()) scale.hpa.window_s = hpa->second.window_s;
   scale.awaits_hpa = unknown_.empty() && (hpa == hpas_.kept.end() || !hpa->second.current);
   if (!object->second.formula.empty()) scale.formula_object = fmt::format("{}/{}", namespace_, name);
   return scale;
@@ -313,6 +322,7 @@ std::optional<triggers::Scale> Replicas::scale_by_metric(const std::string& name
   triggers::Scale scale = found->metrics.at(identity);
   scale.replicas = found->size;
   scale.tolerance = found->tolerance;
+  if (unknown_.empty()) scale.hpa.window_s = found->window_s;
   scale.awaits_hpa = !found->current;
   return scale;
 }

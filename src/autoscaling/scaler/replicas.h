@@ -127,6 +127,7 @@ class Replicas {
     std::optional<std::int32_t> max;
     std::optional<std::int64_t> created_ms;
     double tolerance = scaling::kDefaultHpaTolerance;  // for a scale-down
+    double window_s = 0;                               // the same
     std::string uid, problem, limit;
     std::map<std::string, triggers::Scale> metrics;  // by "NAME?SELECTOR", unless KEDA serves them
     bool has_only_resources = false;   // all its metrics are cpu or memory

@@ -97,6 +97,7 @@ class DelayTrigger : public Trigger {
     if (workload && (workload->desired > 0 || sample->members.value_or(0) == 0)) sample->workload = workload;
     sample->awaits_workload = scale_.awaits_hpa && !workload;
     sample->hpa_tolerance = scale_.tolerance;
+    sample->hpa = scale_.hpa;
     const auto unix_ms = net::unix_now_ms();
     const scaling::Guard::Now now{history.read_at_ms, unix_ms};
     GuardRecords& records = histories_->records();

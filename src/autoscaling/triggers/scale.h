@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "scaling/delay/hpa_timing.h"
 #include "scaling/kept_size.h"
 
 namespace gantry::triggers {
@@ -23,6 +24,7 @@ struct Scale {
   double tolerance = scaling::kDefaultHpaTolerance;  // The HPA's, for a scale-down.
   bool awaits_hpa = false;                           // The replicas are unknown only until a new HPA's first sync.
   std::string formula_object{};                      // Names the ScaledObject, if a formula combines its triggers.
+  scaling::HpaTiming hpa{};
 };
 
 }  // namespace gantry::triggers

@@ -14,7 +14,7 @@ from harness.workloads import Deployment, Recorder, ScaledObject
 RATE = 24
 # 24/s on 8 queues at 10/s each: three replicas are enough, and four leave headroom. The threshold alone asks for one.
 OPTIONS = {"lagThreshold": "100000", "targetDelaySeconds": "30", "replicaCapacity": "10"}
-STABLE = "fewer would not cover the average"
+STABLE = "with 2 replicas (20/s)"  # The planner has tried the next smaller size.
 
 
 def run_workload(binary, cluster, topic, deployment, stopping):

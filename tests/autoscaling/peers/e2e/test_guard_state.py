@@ -100,7 +100,7 @@ def test_a_limit_survives_another_replica_an_edit_and_an_upgrade(
         options = topic.options | {"topic": topic.name, "consumerGroup": topic.name, "targetDelaySeconds": "30"}
         options |= {"lagThreshold": "150"}
         ScaledObject(plane, shop, topic.name, first.address, options, cooldown_s=600, max_replicas=MAXIMUM)
-        wait_for_sizing(first, "fewer would not cover")
+        wait_for_sizing(first, "per replica (reported")
         recorder = Recorder(plane, shop, topic.name)
         for number in range(3_000):
             workload.send(number % QUEUES, COST_MS)
@@ -115,7 +115,7 @@ def test_a_limit_survives_another_replica_an_edit_and_an_upgrade(
 
         edit = [{"op": "replace", "path": "/spec/triggers/0/metadata/targetDelaySeconds", "value": "45"}]
         plane.api.kubectl("patch", "scaledobject", topic.name, "-n", shop, "--type=json", "-p", json.dumps(edit))
-        wait_for_sizing(second, "30 s of the target", "bottleneck outside")
+        wait_for_sizing(second, "45 s of the target", "bottleneck outside")
 
         upgrade = run_helm(helm, plane.kubeconfig, namespace, "upgrade", namespace, CHART, "--set=commonLabels.a=b")
         assert upgrade.returncode == 0, upgrade.stderr

@@ -22,7 +22,7 @@ struct Estimate {
   }
   // After a scale-in.
   const Capacity& is_saturated(double rate, int seconds = 45) {
-    --replicas;
+    replicas -= replicas / 4;
     return slows_down_to(rate, seconds);
   }
   const Capacity& slows_down_to(double rate, int seconds = 45) {
@@ -146,7 +146,7 @@ TEST(CapacityEstimate, AProvenRateIsNoLimitAfterAPauseAndOtherwiseEnds) {
     Estimate one;
     one.scales.pause = 90;
     one.keeps_up(600, 8);
-    one.replicas -= backlog.has_shrunk ? 1 : 0;
+    one.replicas -= backlog.has_shrunk ? 25 : 0;
     EXPECT_EQ(one.after(15, {.is_fragile = true, .outgrown = 8, .recent = backlog.recent}).rate, 8);
     const ThroughputEvidence calm{.load = 4, .keeps_up = true, .can_shrink = true, .is_fragile = true};
     EXPECT_EQ(one.after(backlog.lasts_s - 15, calm).rate, 8);

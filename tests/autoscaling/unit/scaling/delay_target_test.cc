@@ -1,5 +1,6 @@
 #include "scaling/delay/delay_target.h"
 
+#include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -24,6 +25,7 @@ struct Group {
     sample.partitions.assign(partitions, {produced / partitions, lag / partitions});
     sample.partitions.front().lag += hot_lag;
     sample.workload = workload;
+    sample.hpa.window_s = window_s;
     sample.awaits_workload = awaits_workload;
     sample.hosts = hosts;
     sample.warming_up = warming_up;
@@ -49,10 +51,13 @@ struct Group {
 
   std::string last_line() const { return reading.metrics.front().sizing.back(); }
 
+  std::string lines() const { return fmt::format("{}", fmt::join(reading.metrics.front().sizing, "\n")); }
+
   const DelayStatus& status() const { return *reading.metrics.front().delay; }
 
   DelayTarget target;
   std::optional<WorkloadSize> workload;
+  double window_s = 300;
   bool awaits_workload = false;
   std::optional<int32_t> hosts;
   std::string warming_up;
@@ -102,22 +107,23 @@ TEST(DelayTarget, AHoldFollowsAnOperatorButNotTheSurgeOfARollingUpdate) {
   }
 }
 
-TEST(DelayTarget, SpendsTheBudgetBeforeItScalesOut) {
+TEST(DelayTarget, UsesTheTargetBeforeItScalesOut) {
   DelayOptions loose = kConfigured;
   loose.target_s = 300;
-  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 2), 10) << "the average rate, without headroom";
-  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 15'000, 10), 10) << "a wait of 15 s is within the budget";
-  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 36'000, 10), 18) << "late messages need 1.5 x backlog / target";
-  EXPECT_EQ(Group(loose).at_rate(1'000, 36'000, 10), 10);
-  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 30), 10);
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 15'000, 10), 10) << "a wait of 15 s is within the target";
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 36'000, 10), 19) << "messages are late";
+  EXPECT_LE(Group(loose).at_rate(1'000, 36'000, 10), 10);
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 2), 11) << "the arrivals, and what piles up during the start-up";
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 30), 10) << "a stated capacity needs no reserve";
+  EXPECT_EQ(Group(loose).at_rate(1'000, 0, 30), 8) << "and with a long target, the group may lag";
   EXPECT_EQ(Group(kConfigured).at_rate(0, 0, 3), 0);
 }
 
 TEST(DelayTarget, ScalesInOnlyIfTheWaitingMessagesMeetTheirDeadlines) {
-  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 9'000, 30), 11);
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 9'000, 30), 10);
   Group group(kConfigured);
   EXPECT_EQ(group.at_rate(0, 9'000, 30), 30);
-  EXPECT_THAT(group.last_line(), HasSubstr("until the oldest messages are consumed"));
+  EXPECT_THAT(group.lines(), HasSubstr("with 26 replicas"));
 }
 
 TEST(DelayTarget, TriesNoSmallerSizeWhileMostPartitionsAreBehind) {
@@ -131,16 +137,42 @@ TEST(DelayTarget, TriesNoSmallerSizeWhileMostPartitionsAreBehind) {
   EXPECT_EQ(behind.read(300, 1'800, 900, 6), 6);
 }
 
-TEST(DelayTarget, DoesNotScaleInOnAFewSecondsOfArrivals) {
-  Group restarted(kConfigured), oversized(kConfigured);
-  for (int t = 0; t <= 120; t += 6) {
-    const double produced = 240.0 * t - (t == 12 ? 400 : 0);  // One reading is almost two seconds old.
-    EXPECT_EQ(restarted.read(t, produced, 0, 3), 3) << t;
-    EXPECT_EQ(oversized.read(t, produced, 0, 9), t < 54 ? 9 : 3) << t;
+TEST(DelayTarget, RemovesNothingInItsFirstFiveMinutes) {
+  for (const int window_s : {0, 60}) {
+    Group group(kConfigured);
+    group.window_s = window_s;
+    group.workload = WorkloadSize{9};
+    for (int t = 0; t <= 360; t += 6) {
+      const double produced = 295.0 * t - (t == 12 ? 400 : 0);  // One reading is almost two seconds old.
+      // The size is only kept until the arrival rate is known, and that starts the window again.
+      EXPECT_EQ(group.read(t, produced, 0, 9), t <= 306 - window_s ? 9 : 3) << t;
+    }
   }
 }
 
-TEST(DelayTarget, TakesItsMarginFromTheRisesOfTheRate) {
+TEST(DelayTarget, HoldsATrialForWhatTheWindowLacksAndKeepsAnIdleGroupsValueUntilThen) {
+  Group group(kLearning);
+  group.window_s = 60;
+  group.workload = WorkloadSize{4};
+  EXPECT_EQ(group.at_rate(0, 0, 4), 4);
+  EXPECT_EQ(group.reading.active, false);
+  EXPECT_THAT(group.last_line(), HasSubstr("keeping 4 replicas for 120 s more"));
+  group.read(210, 0, 0, 4);
+  EXPECT_EQ(group.read(300, 0, 0, 4), 0);
+}
+
+TEST(DelayTarget, AdoptsNoScaleInThatNobodyRequested) {
+  Group group(kConfigured);
+  int at_s = 0;
+  for (const auto& [size, asked] : {std::pair{30, 30}, {29, 30}, {28, 30}, {20, 20}}) {
+    group.workload = WorkloadSize{size};
+    group.incomplete = "a member has not reported";
+    at_s += 15;
+    EXPECT_EQ(group.read(at_s, 5 * at_s, 1, size), asked) << size;
+  }
+}
+
+TEST(DelayTarget, KeepsAReserveOnlyForRecordedRises) {
   Group steady(kConfigured), noisy(kConfigured);
   double produced = 0;
   int for_steady = 0, for_noisy = 0;
@@ -149,8 +181,8 @@ TEST(DelayTarget, TakesItsMarginFromTheRisesOfTheRate) {
     for_noisy = noisy.read(t, produced, 0, 30);
     produced += 15 * (t / 60 % 2 == 0 ? 500 : 1'500);
   }
-  EXPECT_EQ(steady.flow.margin, 0);
-  EXPECT_GT(for_noisy, for_steady + 3);
+  EXPECT_EQ(for_steady, 10);
+  EXPECT_EQ(for_noisy, 11) << "60 s x (1,500/s - 1,100/s) wait for 22 s, and with 10 replicas for 30 s";
 }
 
 TEST(DelayTarget, CountsOnlyTheLagThatCommitsCannotExplain) {
@@ -255,15 +287,17 @@ TEST(DelayTarget, AddsNoReplicasDuringARebalance) {
   group.is_rebalancing = true;
   EXPECT_EQ(group.at_rate(1'000, 36'000, 10), 10);
   group.is_rebalancing = false;
-  EXPECT_EQ(group.read(135, 135'000, 36'000, 10), 18);
+  EXPECT_EQ(group.read(135, 135'000, 36'000, 10), 19);
 }
 
 TEST(DelayTarget, OnlyASlowScaleInKeepsSpareReplicas) {
-  for (const auto& [scale_in_pause_s, replicas] : {std::pair<std::optional<double>, int>{{}, 11}, {3, 11}, {80, 20}}) {
+  for (const auto& [scale_in_pause_s, replicas] : {std::pair<std::optional<double>, int>{{}, 10}, {3, 10}, {80, 20}}) {
     Group group(kConfigured);
     group.pause_s = 80;
     group.scale_in_pause_s = scale_in_pause_s;
-    EXPECT_EQ(group.at_rate(1'000, 0, 30), replicas);
+    group.workload = WorkloadSize{30};
+    for (int t = 0; t < 900; t += 15) group.read(t, 1'000.0 * t, 0, 30);
+    EXPECT_EQ(group.read(900, 900'000, 0, 30), replicas);
   }
 }
 
@@ -425,6 +459,7 @@ TEST(DelayTarget, AnOrderlyConsumerUsesOneThreadForEachQueue) {
 TEST(DelayTarget, NeitherShrinksNorCallsTheTargetMetWhileAMessageIsLate) {
   Group group(kConfigured);
   group.partitions = 200;
+  group.workload = WorkloadSize{10};
   for (int t = 0; t <= 300; t += 15) group.read(t, 200.0 * t, 0, 10);
   // One partition in 200 still advances, but falls behind.
   int replicas = 0;
@@ -478,18 +513,22 @@ TEST(RebalanceCost, DeclinesAScaleOutThatWouldFinishLater) {
   Group group(options);
   for (int t = 0; t < 30; t += 15) group.read(t, 100.0 * t, 22'000 - 300.0 * t, 4);
   EXPECT_EQ(group.read(30, 3'000, 13'000, 4), 4);
-  EXPECT_THAT(group.last_line(), HasSubstr("declined: the backlog clears in 43 s with 4 replicas"));
+  Group threshold({.replica_capacity = 100, .rebalance_cost_s = 30, .commit_interval_s = 0});
+  for (int t = 0; t < 30; t += 15) threshold.read(t, 100.0 * t, 21'000 - 300.0 * t, 4);
+  EXPECT_EQ(threshold.read(30, 3'000, 12'000, 4), 4);
+  EXPECT_THAT(threshold.last_line(), HasSubstr("declined: the backlog clears in 40 s with 4 replicas"));
   EXPECT_GT(Group(options).at_rate(300, 40'000, 4), 4);
   EXPECT_GT(Group(options).at_rate(401, 9'000, 4), 4) << "the current replicas would never catch up";
 }
 
-TEST(RebalanceCost, ASlowRebalanceGetsOneEarlyAndLargeScaleOut) {
+TEST(RebalanceCost, ASlowRebalanceGetsALargerScaleOut) {
   DelayOptions options = kConfigured;
   options.target_s = 60;
-  EXPECT_EQ(Group(options).at_rate(1'000, 24'000, 10), 10);
+  const int quick = Group(options).at_rate(1'200, 24'000, 10);
   options.rebalance_cost_s = 30;
-  EXPECT_EQ(Group(options).at_rate(1'000, 18'000, 10), 10);
-  EXPECT_EQ(Group(options).at_rate(1'000, 24'000, 10), 19) << "1,000/s + (24,000 + 30 s x 1,000/s) / 60 s";
+  EXPECT_EQ(Group(options).at_rate(1'000, 24'000, 10), 10) << "the pause would only make these messages later";
+  EXPECT_GT(quick, 10);
+  EXPECT_GT(Group(options).at_rate(1'200, 24'000, 10), quick);
 }
 
 TEST(RebalanceCost, DeclinesForAHotPartitionUnlessItsReplicaCanBeRelieved) {

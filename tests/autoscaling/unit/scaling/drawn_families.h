@@ -193,7 +193,10 @@ inline std::vector<Family> all_families() {
       add_load(random, drawn);
       return drawn;
     };
-    add(std::move(name), draw, times.high_s <= kBriskHandlers.high_s ? 10 : 30);
+    // One rebalance that times out by chance would decide the result of 30 slow surges.
+    const unsigned seeds =
+        name == "slow_surges" || name == "slowest_surges" ? 120 : (times.high_s <= kBriskHandlers.high_s ? 10 : 30);
+    add(std::move(name), draw, seeds);
   };
   for (const auto& [speed, times] : {std::pair<std::string, HandlingTimes>{"fast", kFastHandlers},
                                      {"brisk", kBriskHandlers},

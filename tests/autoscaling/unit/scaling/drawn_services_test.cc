@@ -39,7 +39,7 @@ struct Circumstance {
 };
 
 constexpr Circumstance kCircumstances[] = {{"restart_in_incident", Twist::restart_in_incident, 120, 1},
-                                           {"pause", Twist::pause, 20, 1.25},
+                                           {"pause", Twist::pause, 60, 1.25},
                                            {"hot_queue", Twist::hot_queue, 30, 2},
                                            {"large", Twist::large, 8, 1.7},
                                            {"poll_cost", Twist::poll_cost, 20, 1.4},

@@ -112,6 +112,8 @@ class ModelledGroup {
   }
 
  private:
+  static constexpr int kPollRecords = 500;  // Java's max.poll.records
+
   struct Queue {
     std::vector<double> log;  // arrival times
     size_t next = 0;          // the message that is handled next
@@ -168,6 +170,7 @@ class ModelledGroup {
 
   void reconcile(int t, int replicas) {
     if (scenario_.deploys_at(t)) ++version_;
+    const int unavailable = scenario_.missing_s > 0 ? 1 : 0;
     int old = 0, current = 0, available = 0;
     for (Pod& pod : pods_) {
       if (pod.stops_s) continue;
@@ -179,11 +182,14 @@ class ModelledGroup {
       available += pod.version != version_ || (pod.is_member && t >= pod.joined_s + scenario_.ready_after) ? 1 : 0;
     }
     for (Pod& pod : pods_) {
-      if (pod.stops_s || pod.version == version_ || available <= replicas) continue;
+      if (pod.stops_s || pod.version == version_ || available <= replicas - unavailable) continue;
       pod.stops_s = t;
       --available;
+      old -= unavailable;
+      replaces_s_ = t + scenario_.missing_s;
     }
-    const int surge = scenario_.surge > 0 ? scenario_.surge : (replicas + 3) / 4;
+    if (t < replaces_s_) return;
+    const int surge = unavailable > 0 ? 0 : (scenario_.surge > 0 ? scenario_.surge : (replicas + 3) / 4);
     for (; current < replicas && old + current < replicas + surge; ++current)
       create_pod(t, scenario_.startup + random_.below(4));
   }
@@ -208,7 +214,7 @@ class ModelledGroup {
       }
     }
     is_joining_ = is_joining_ || (changed && scenario_.cooperative_poll == 0);
-    const auto is_in_poll = [t](const Pod& pod) { return !pod.stops_s && (!pod.fetched.empty() || pod.free_s[0] > t); };
+    const auto is_in_poll = [t](const Pod& pod) { return !pod.stops_s && (pod.polled > 0 || pod.free_s[0] > t); };
     if (!is_joining_ || (scenario_.awaits_polls && std::ranges::any_of(pods_, is_in_poll))) return;
     is_joining_ = false;
     rebalance(t);
@@ -229,6 +235,7 @@ class ModelledGroup {
     for (int i = 0, slot = 0; i < size; ++i) {
       group[i]->queues.clear();
       group[i]->fetched.clear();
+      group[i]->polled = 0;
       const int count = scenario_.shared ? slots : slots / size + (i < slots % size ? 1 : 0);
       for (int n = 0; n < count; ++n, ++slot) {
         for (int queue = slot % slots; queue < scenario_.queues; queue += slots) group[i]->queues.push_back(queue);
@@ -252,7 +259,7 @@ class ModelledGroup {
   int next_queue(Pod& pod, int t) {
     int oldest = -1;
     const bool fetches = scenario_.in_turns && pod.fetched.empty();
-    if (fetches && is_joining_) return -1;
+    if (scenario_.in_turns && pod.polled == 0 && is_joining_) return -1;
     const auto head = [this](int queue) {
       return std::max(queues_[queue].log[queues_[queue].next], queues_[queue].free_s);
     };
@@ -263,6 +270,8 @@ class ModelledGroup {
     }
     if (pod.fetched.empty()) return oldest;
     if (pod.uncommitted == 0) pod.uncommitted = std::min(scenario_.commit_after, static_cast<int>(pod.fetched.size()));
+    if (pod.polled == 0) pod.polled = std::min(kPollRecords, static_cast<int>(pod.fetched.size()));
+    --pod.polled;
     oldest = pod.fetched.front();
     pod.fetched.pop_front();
     return oldest;
@@ -406,6 +415,7 @@ class ModelledGroup {
   int version_ = 0;
   size_t sent_ = 0;
   int paused_until_s_ = 0;
+  int replaces_s_ = 0;  // No pod is created before this.
   bool is_joining_ = false;
   double counted_ = 0;
   double late_ = 0;

@@ -29,6 +29,7 @@ inline Scenario draw_noisy_demo(unsigned seed) {
   drawn.states_options = false;
   drawn.sync = 2;
   drawn.window = 10;
+  drawn.has_init_behavior = false;
   return drawn;
 }
 

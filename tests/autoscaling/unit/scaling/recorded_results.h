@@ -41,12 +41,12 @@ inline constexpr RecordedFamily kRecordedFamilies[] = {
     {"medium_batches", {2.15, 0.8}, {0.14, 0.4}},
     {"medium_steady", {0.80, 2.0}, {0.06, 0.7}},
     {"slow_rise", {0.80, 1.8}, {0.05, 0.8}},
-    {"slow_surges", {0.95, 0.5}, {0.06, 0.2}},
+    {"slow_surges", {0.95, 0.9}, {0.02, 0.2}},
     {"slow_night", {1.38, 0.0}, {0.11, 0.0}},
     {"slow_batches", {2.42, 0.8}, {0.09, 0.4}},
     {"slow_steady", {0.80, 3.0}, {0.05, 0.9}},
     {"slowest_rise", {0.88, 12.8}, {0.05, 3.2}},
-    {"slowest_surges", {1.06, 19.7}, {0.06, 4.3}},
+    {"slowest_surges", {1.10, 21.2}, {0.04, 2.1}},
     {"slowest_night", {1.00, 0.1}, {0.02, 0.1}},
     {"slowest_batches", {1.25, 0.8}, {0.11, 0.4}},
     {"slowest_steady", {0.87, 9.2}, {0.06, 1.6}},
@@ -58,7 +58,7 @@ inline constexpr RecordedFamily kRecordedFamilies[] = {
     {"outage", {0.95, 4.8}, {0.01, 0.6}},
     {"open_transaction", {1.01, 5.9}, {0.02, 0.4}},
     {"restart_in_incident", {0.92, 14.9}, {0.06, 2.2}},
-    {"pause", {1.15, 14.6}, {0.06, 3.4}},
+    {"pause", {1.15, 12.1}, {0.04, 1.7}},
     {"hot_queue", {1.58, 12.1}, {0.17, 1.7}},
     {"large", {1.50, 5.5}, {0.13, 1.8}},
     {"poll_cost", {1.31, 1.3}, {0.05, 0.7}},
@@ -75,18 +75,24 @@ inline double standard_error(const Tally& tally, double Tally::Run::* value) {
   return tally.mean(std::sqrt(squares));
 }
 
-inline void expect_as_recorded(std::string_view name, const Tally& tally) {
+// A family without a recorded result is allowed nothing.
+inline FamilyResult allowed_result(std::string_view name) {
   constexpr FamilyResult kRounding{0.01, 0.1};
+  const auto* recorded = std::ranges::find(kRecordedFamilies, name, &RecordedFamily::name);
+  if (recorded == std::end(kRecordedFamilies)) return {-1, -1};
+  const FamilyResult &accepted = recorded->accepted, &error = recorded->error;
+  return {accepted.cost + error.cost + kRounding.cost,
+          accepted.late_percent + error.late_percent + kRounding.late_percent};
+}
+
+inline void expect_as_recorded(std::string_view name, const Tally& tally) {
   const FamilyResult now{tally.cost(), 100 * tally.mean(tally.late)};
   fmt::print("family {}: cost {:.2f} +- {:.2f}, {:.1f} +- {:.1f} % late\n", name, now.cost,
              standard_error(tally, &Tally::Run::cost), now.late_percent,
              100 * standard_error(tally, &Tally::Run::late_share));
   if (std::getenv("GANTRY_WORKLOADS") != nullptr) return;
-  const auto* recorded = std::ranges::find(kRecordedFamilies, name, &RecordedFamily::name);
-  ASSERT_NE(recorded, std::end(kRecordedFamilies)) << name << " has no recorded result";
-  const FamilyResult &accepted = recorded->accepted, &error = recorded->error;
-  EXPECT_LE(now.cost, accepted.cost + error.cost + kRounding.cost) << name;
-  EXPECT_LE(now.late_percent, accepted.late_percent + error.late_percent + kRounding.late_percent) << name;
+  EXPECT_LE(now.cost, allowed_result(name).cost) << name;
+  EXPECT_LE(now.late_percent, allowed_result(name).late_percent) << name;
 }
 
 }  // namespace gantry::scaling::loop

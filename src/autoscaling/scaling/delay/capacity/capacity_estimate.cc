@@ -5,6 +5,8 @@
 #include <limits>
 #include <utility>
 
+#include "scaling/delay/capacity/failed_trial.h"
+
 namespace gantry::scaling {
 namespace {
 
@@ -45,12 +47,13 @@ void CapacityEstimate::on_kept_up(double step_s, const TimeScales& scales, const
   since_scale_in_s_ += step_s;
   if (kept_up_s_ >= kSettledSeconds) failed_recoveries_ = 0;
   if (phase_ == Phase::unmeasured) return;
-  const bool recovers = limit_ < capacity_.best.at_least;
+  const bool recovers = limit_ < std::max(capacity_.best.at_least, unproven_limit_);
   if (is_temporary_ && !recovers) return drop_limit();
   const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
   double highest = capacity_.best.at_least;
-  if (failed_trials_ > 0) highest = std::clamp(limit_, highest, kUnprovenFactor * highest);
+  // A limit that a first sign has set lies above the best throughput, and a slowdown since then does not change that.
+  if (failed_trials_ > 0) highest = std::clamp(std::max(limit_, unproven_limit_), highest, kUnprovenFactor * highest);
   if (!recovers && may_explore(scales, evidence)) highest = std::max(highest, kExploredLoadMax * evidence.load);
   limit_ = std::min(limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), highest);
   phase_ = limit_ > capacity_.best.at_least ? Phase::exploring : Phase::recovering;
@@ -94,7 +97,8 @@ void CapacityEstimate::on_measured(double rate) {
   phase_ = Phase::measured;
   kept_up_s_ = 0;
   limit_ = measured_ = rate;
-  if (rate < kRecoveredShare * backlog_.best) on_slowdown();
+  if (rate < kRecoveredShare * backlog_.best) return on_slowdown();
+  unproven_limit_ = 0;
 }
 
 // Members that meet their limit still handle what they have proven.
@@ -138,7 +142,8 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   const double step_s = now_s - updated_s_.value_or(now_s);
   updated_s_ = now_s;
   if (bounds.configured) capacity_.best.at_least = *bounds.configured;
-  if (evidence.replicas < std::exchange(replicas_, evidence.replicas) && evidence.replicas > 0) since_scale_in_s_ = 0;
+  if (is_scale_in(std::exchange(replicas_, evidence.replicas), evidence.replicas) && evidence.replicas > 0)
+    since_scale_in_s_ = 0;
   if (evidence.is_replacing || evidence.has_new_pods) failed_trials_ = failed_recoveries_ = backlog_.failed_trials = 0;
   // New pods have yet to show that they handle more than their load.
   if (evidence.has_new_pods && !capacity_.is_known())
@@ -164,7 +169,7 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   } else if (evidence.starts_to_wait && since_scale_in_s_ < kFirstSignWithinSeconds && !evidence.is_fragile &&
              capacity_.best.at_least > 0 && (!capacity_.is_known() || capacity_.basis == Capacity::Basis::exploring)) {
     on_measured(capacity_.best.at_least);
-    limit_ *= kUnprovenFactor;
+    unproven_limit_ = limit_ *= kUnprovenFactor;
   }
   if (phase_ == Phase::measured) failed_rate_ = evidence.arrival_rate;
 

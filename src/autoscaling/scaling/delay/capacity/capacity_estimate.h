@@ -67,6 +67,7 @@ class CapacityEstimate {
   double measured_ = 0;                                     // the limit when it was set
   double kept_up_s_ = 0;                                    // since then
   double failed_rate_ = 0;                                  // the group's arrivals at that time
+  double unproven_limit_ = 0;
   int failed_recoveries_ = 0;
   int failed_trials_ = 0;
   Backlog backlog_;

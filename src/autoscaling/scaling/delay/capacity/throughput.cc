@@ -16,6 +16,7 @@ constexpr double kMeasuredMessagesMin = 20;
 constexpr double kSaturatedShare = 0.9;   // of the work
 constexpr double kFirstSignShare = 0.3;   // the same
 constexpr double kFirstSignSeconds = 10;  // twice the commit interval of Java's and librdkafka's consumers
+constexpr double kBurstFactor = 2;
 constexpr double kSeldomShare = 0.25;
 
 // What happened in some partitions during a window.
@@ -125,6 +126,9 @@ class ThroughputMeter {
       if (one.hold == Hold::none && history_.age_at(i, now_.partitions[i].consumed) > wait_s)
         waiting.add(*from, now_, i, one);
     }
+    // A burst makes records wait at any size, so it says nothing about a trial.
+    if (all.produced > kBurstFactor * flow_.average_rate * (now_.at_s - from->at_s) + kMeasuredMessagesMin)
+      return false;
     return waiting.share >= kFirstSignShare && all.consumed > 0 && waiting.produced > waiting.consumed;
   }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/words.h"
 
@@ -94,7 +95,10 @@ GroupSize MemberTracker::update(const FlowSample& sample, int32_t current) {
   }
   size.was_incomplete = is_incomplete_ || !sample.incomplete.empty();
   is_incomplete_ = !sample.incomplete.empty();
-  const bool is_same = last_ && !size.was_incomplete && !sample.is_rebalancing && last_->workers == size.workers &&
+  // An eager rebalance ends at some time between two readings, and stops the members until then.
+  const bool is_stopped = sample.is_rebalancing && sample.cooperative_poll_records == 0;
+  const bool was_rebalancing = std::exchange(is_rebalancing_, is_stopped) || sample.is_rebalancing;
+  const bool is_same = last_ && !size.was_incomplete && !was_rebalancing && last_->workers == size.workers &&
                        last_->joined == size.joined && counted_ == members;
   // Without the members, only time shows that new replicas have joined.
   size.changed_ms = is_same ? last_->changed_ms : sample.at_ms + (members || !last_ ? 0 : kAssumedJoinMs);

@@ -32,7 +32,8 @@ class MemberTracker {
   std::optional<int32_t> counted_;         // the members at last_
   std::vector<uint64_t> earlier_members_;  // sorted; of the first sample, or the one that last showed new pods
   bool is_incomplete_ = false;             // the last sample
-  std::optional<int64_t> no_surplus_ms_;   // when the group last listed no more replicas than ran
+  bool is_rebalancing_ = false;
+  std::optional<int64_t> no_surplus_ms_;  // when the group last listed no more replicas than ran
 };
 
 }  // namespace gantry::scaling

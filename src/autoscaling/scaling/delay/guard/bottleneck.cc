@@ -118,7 +118,10 @@ void BottleneckDetector::judge_step(const Reading& reading, const Measurement& m
   if (measured.is_long && reading.handling_s > 0 && base.handling_s > 0)
     power = std::max(power, 1 - std::log(reading.handling_s / base.handling_s) / growth);
   if (power >= (state_.has_limit() ? kUndoingPower : kPayingPower)) {
+    // Offsets that slow messages have held back can jump, which makes one short measurement look far too good.
+    const double best = state_.best;
     on_step_paid(reached, reading.at_s);
+    if (!measured.is_long) state_.best = std::max(state_.best, best);
   } else if (growth > 0 && reading.is_busy) {
     on_step_failed(reached, reading.at_s);
   }

@@ -20,10 +20,12 @@ constexpr int64_t kProofRewrittenMs = 21'600'000;  // A stored record is removed
 constexpr double kProofChange = 1.25;
 constexpr double kTrialKeptSeconds = 900;
 constexpr double kSameArrivals = 1.15;
+constexpr double kProvenReserve = 1.5;  // for uneven partitions, and the backlog of the trial
 constexpr double kSameSpeed = 0.8;
 
 void change(Sizing& sizing, int32_t replicas, std::string line, std::string reason) {
   sizing.replicas = replicas;
+  sizing.kind = ScaleInWindow::Kind::unplanned;
   sizing.lines.push_back(std::move(line));
   sizing.reason = std::move(reason);
 }
@@ -132,14 +134,18 @@ std::optional<GuardRecord> Guard::take_record(Now now, const Proof& proof) {
 
 // The size before a scale-in is enough to catch up, unless the load or the replicas have changed since.
 void Guard::check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing) {
-  if (current < current_ && flow.rates_known) trial_ = {current_, flow.average_rate, now_s};
+  if (is_scale_in(current_, current) && flow.rates_known) trial_ = {current_, flow.average_rate, now_s};
   current_ = current;
   if (trial_ && (now_s - trial_->at_s > kTrialKeptSeconds || has_changed_since_scale_in(flow, trial_->arrival_rate)))
     trial_.reset();
   const bool is_unproven = returns_from_trial(flow) && flow.capacity.rate > flow.capacity.best.at_least;
-  if (trial_ && is_unproven && current < trial_->from && sizing.replicas < trial_->from) {
-    change(sizing, trial_->from, fmt::format("returning to {}: the trial has failed", plural(trial_->from, "replica")),
-           "the group fell behind with fewer");
+  if (trial_ && is_unproven) {
+    // The earlier size may have been a burst's, and so far more than this load needs.
+    const int32_t proven = round_up_replicas(kProvenReserve * trial_->arrival_rate / flow.capacity.best.at_least);
+    if (const int32_t size = std::min(trial_->from, proven); current < size && sizing.replicas < size) {
+      change(sizing, size, fmt::format("returning to {}: the trial has failed", plural(size, "replica")),
+             "the group fell behind with fewer");
+    }
   }
   if (const int32_t size = trial_ ? std::max(current, trial_->from) : kSizedReplicasMax; sizing.replicas > size)
     change(sizing, size, fmt::format("asking for only {}, which kept up with this load", plural(size, "replica")),

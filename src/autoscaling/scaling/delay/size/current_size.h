@@ -4,6 +4,7 @@
 // the replicas are at most what was requested within the HPA's stabilization window.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "scaling/delay/flow.h"
@@ -17,12 +18,22 @@ class CurrentSizeTracker {
   void add_request(int64_t at_ms, int32_t replicas);
 
  private:
-  struct Request {
-    int64_t at_ms = 0;
-    int32_t replicas = 0;
+  // The largest size within the HPA's default window.
+  struct RecentMaximum {
+    struct Size {
+      int64_t at_ms = 0;
+      int32_t replicas = 0;
+    };
+
+    void add(int64_t at_ms, int32_t replicas);
+    std::optional<int32_t> at(int64_t now_ms);
+
+    std::vector<Size> sizes;  // each is smaller than the one before it
   };
 
-  std::vector<Request> requests_;  // within the window; each is smaller than the one before it
+  RecentMaximum requests_;
+  RecentMaximum sizes_;
+  int32_t requested_ = 0;  // at the last reading
 };
 
 }  // namespace gantry::scaling
