@@ -13,7 +13,7 @@ HERE = pathlib.Path(__file__).parent
 LAST = json.loads((HERE / "last-interface.json").read_text())
 # The changes since the last release, by command and flag: the new default, or REMOVED. Each needs an upgrade note.
 REMOVED = None
-CHANGED_FLAGS = {}
+CHANGED_FLAGS = {("init", "--quick-scale-in"): REMOVED}
 
 
 def unpack(folder, directory):

@@ -291,7 +291,6 @@ class InitAllRun {
     const init::Workload& workload = adoption.workload;
     auto proposal = init::propose_workload(adoption.request, workload);
     if (!proposal) return std::unexpected(proposal.error());
-    proposal->shrinks_quickly |= options_.quick_scale_in;
     keep_values(adoption, *proposal);
     std::vector<std::string> notes = watch_notes(options_, workload);
     notes.emplace_back(kGitOpsNote);

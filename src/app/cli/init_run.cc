@@ -243,9 +243,6 @@ class InitRun {
     if (!workload_.applied.empty()) return checked_update();
     auto proposal = init::propose_workload(request_, workload_);
     if (!proposal) return proposal;
-    proposal->shrinks_quickly = options_.quick_scale_in;
-    if (options_.quick_scale_in && workload_.hpa && workload_.hpa->behavior)
-      warn("--quick-scale-in is not applied, because the HPA has a behavior of its own; remove that first");
     for (const init::Proposal& group : proposal->groups) {
       if (const auto valid = cluster_.check_trigger(request_, group); !valid) return std::unexpected(valid.error());
     }

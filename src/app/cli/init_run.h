@@ -25,7 +25,6 @@ struct InitOptions {
   std::string credentials;
   std::string cluster_authentication;
   std::string values_file;
-  bool quick_scale_in = false;
   PrometheusOptions prometheus;
   init::Request request;  // without `access`
 

@@ -124,6 +124,8 @@ class ManifestDoctor {
     check_triggers(autoscaler);
     advise_on_fallback(object, findings_);
     const auto is_ours = [](const kube::Trigger& trigger) { return !gantry_source_of(trigger, false).empty(); };
+    if (std::ranges::any_of(object.triggers, is_ours) || !object.gantry.metrics.empty())
+      warn_of({object.metadata.name}, init::risks_of_window(object));
     if (options_.scaler && std::ranges::any_of(object.triggers, is_ours)) check_running_scaler(object.metadata);
     if (!autoscaler.has_formula && std::ranges::any_of(object.triggers, is_ours) &&
         std::ranges::any_of(object.triggers, is_resource_trigger)) {

@@ -1,5 +1,6 @@
 #include "init/existing_hpa.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "kube/hpa.h"
@@ -74,6 +75,11 @@ Result<ExistingHpa> read_existing_hpa(std::string_view text, const std::string& 
                 hpa.name);
   }
   return hpa;
+}
+
+bool is_external_metric_in(const yaml::Node& metric, const std::vector<std::string>& names) {
+  const yaml::Node* name = node_at(&metric, {"external", "metric", "name"});
+  return name != nullptr && std::ranges::contains(names, name->text);
 }
 
 std::string target_text(const kube::HpaMetric& resource_metric) {

@@ -32,6 +32,9 @@ Result<yaml::Node> read_only_object(std::string_view text, const std::string& fi
 // Reads one HPA, or a list with one, as `kubectl get -o yaml` or `-o json` prints it. Errors: invalid_argument.
 Result<ExistingHpa> read_existing_hpa(std::string_view text, const std::string& file);
 
+// Whether an item of spec.metrics is an external metric with one of these names.
+bool is_external_metric_in(const yaml::Node& metric, const std::vector<std::string>& names);
+
 // The target as a percentage or as a Kubernetes quantity.
 std::string target_text(const kube::HpaMetric& resource_metric);
 

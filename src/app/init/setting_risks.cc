@@ -4,6 +4,7 @@
 
 #include "autoscaler/scaled_object_spec.h"
 #include "base/words.h"
+#include "init/scale_in_window.h"
 #include "scaling/fallback.h"
 #include "scaling/policies.h"
 #include "triggers/option_reader.h"
@@ -111,6 +112,21 @@ SettingRisks risks_to_target(const kube::ScaledObject& object, const kube::Trigg
          "remove it"});
   }
   return risks;
+}
+
+SettingRisks risks_of_window(const kube::ScaledObject& object) {
+  const auto& scale_down = object.behavior.scale_down;
+  if (!scale_down || scale_down->stabilization_window_s != 0) return {};
+  std::vector<kube::Trigger> triggers = object.triggers;
+  for (const kube::HpaMetric& metric : object.hpa_metrics) {
+    const auto defined = std::ranges::find(object.gantry.metrics, metric.name, &kube::Trigger::name);
+    triggers.push_back(defined == object.gantry.metrics.end() ? kube::Trigger() : *defined);
+  }
+  if (scaler_times_scale_in(triggers, object.fallback.has_value())) return {};
+  return {{"scaleDown.stabilizationWindowSeconds",
+           fmt::format("it is 0 beside {}, so one low value shrinks the workload at once",
+                       object.fallback ? "a fallback" : "a trigger without a delay target"),
+           "remove it"}};
 }
 
 SettingRisks risks_of_skipping(const triggers::TriggerDefinition& definition) {

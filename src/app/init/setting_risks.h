@@ -26,6 +26,9 @@ std::int32_t idle_replicas(const kube::ScaledObject& object);
 SettingRisks risks_to_target(const kube::ScaledObject& object, const kube::Trigger& trigger,
                              const triggers::TriggerDefinition& definition);
 
+// Applies to an object with Gantry's triggers, or an HPA with its metrics.
+SettingRisks risks_of_window(const kube::ScaledObject& object);
+
 // Applies to a workload that scales to zero.
 SettingRisks risks_of_skipping(const triggers::TriggerDefinition& definition);
 

@@ -1,9 +1,11 @@
 #include "init/workload.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/list_text.h"
 #include "base/words.h"
+#include "init/scale_in_window.h"
 #include "init/setting_risks.h"
 
 namespace gantry::init {
@@ -50,7 +52,19 @@ void keep_triggers(const Request& request, const Workload& workload, WorkloadPro
   std::ranges::move(earlier, std::back_inserter(out.kept_triggers));
   if (!out.extends_earlier_file) return;
   out.grows_in_one_step |= workload.earlier->grows_in_one_step;
-  out.shrinks_quickly |= workload.earlier->shrinks_quickly;
+}
+
+// Each proposed trigger has a delay target, so only what is kept decides.
+bool allows_short_window(const Request& request, const Workload& workload, const WorkloadProposal& proposal) {
+  if (const std::optional<ExistingHpa>& hpa = workload.hpa) {
+    // An HPA from an earlier run has the lag metrics, which are written again.
+    const std::vector<std::string> own = lag_metric_names(request, proposal);
+    const auto is_own = [&](const yaml::Node& metric) { return is_external_metric_in(metric, own); };
+    if (!hpa->resource_metrics.empty() || !std::ranges::all_of(hpa->other_metrics, is_own)) return false;
+  }
+  const auto kept =
+      proposal.kept_triggers | std::views::transform(&KeptTrigger::parsed) | std::ranges::to<std::vector>();
+  return scaler_times_scale_in(kept, workload.scaled_object && workload.scaled_object->parsed.fallback);
 }
 
 void raise_to(const Reasoned<std::int32_t>& lowest, Reasoned<std::int32_t>& bound) {
@@ -217,6 +231,13 @@ triggers::TriggerDefinition trigger_definition(const TriggerOptions& options) {
   return triggers::external_definition(std::move(metadata));
 }
 
+std::vector<std::string> lag_metric_names(const Request& request, const WorkloadProposal& proposal) {
+  std::vector<std::string> names{
+      fmt::format("{}{}{}-lag", request.namespace_, request.namespace_.empty() ? "" : ".", request.name)};
+  while (names.size() < proposal.groups.size()) names.push_back(fmt::format("{}-{}", names.front(), names.size() + 1));
+  return names;
+}
+
 Reasoned<std::string> trigger_type_for(bool is_kafka, std::int32_t min_replicas) {
   if (is_kafka || min_replicas > 0) return {"external", ""};
   return {"external-push", "starts the first replica as soon as a message arrives"};
@@ -263,6 +284,7 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
   if (workload.is_from_inventory) {
     for (const KeptTrigger& kept : out.kept_triggers) out.warnings.append_range(warnings_of_secrets({kept.parsed}));
   }
+  out.has_short_window = allows_short_window(request, workload, out);
   choose_bounds(request, workload, out);
   if (workload.is_from_inventory) raise_bounds(request, workload, out);
   warn_of_operations(request, workload, out.warnings);

@@ -20,7 +20,6 @@ struct EarlierFile {
   std::int32_t min_replicas = 0;
   std::int32_t max_replicas = 0;
   bool grows_in_one_step = false;
-  bool shrinks_quickly = false;
   std::vector<std::string> warnings;
   std::string text;  // the whole file
 };
@@ -54,7 +53,7 @@ struct WorkloadProposal {
   bool extends_earlier_file = false;  // Some of those are from Workload::earlier.
   std::vector<std::string> warnings;
   bool grows_in_one_step = false;  // The HPA must not divide a scale-out.
-  bool shrinks_quickly = false;    // The HPA follows a lower request after one minute instead of five.
+  bool has_short_window = false;   // The scaler times the scale-in, so the HPA needs only a short window.
 };
 
 // Why a `cpu` or `memory` trigger is a risk beside a trigger of Gantry's scaler, and what prevents it.
@@ -67,6 +66,9 @@ inline constexpr std::string_view kResourceTriggerRemedy =
 
 // The trigger as the scaler will get it.
 triggers::TriggerDefinition trigger_definition(const TriggerOptions& options);
+
+// For a plain HPA: one for each group.
+std::vector<std::string> lag_metric_names(const Request& request, const WorkloadProposal& proposal);
 
 Reasoned<std::string> trigger_type_for(bool is_kafka, std::int32_t min_replicas);
 

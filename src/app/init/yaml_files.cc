@@ -1,11 +1,14 @@
 #include "init/yaml_files.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/escape.h"
 #include "base/utf8.h"
+#include "init/scale_in_window.h"
 #include "net/address_list.h"
 #include "net/endpoint.h"
+#include "scaling/delay_behavior.h"
 #include "yaml/writer.h"
 
 namespace gantry::init {
@@ -57,14 +60,9 @@ struct LagMetric {
 };
 
 std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposal& proposal) {
-  const std::string name =
-      fmt::format("{}{}{}-lag", request.namespace_, request.namespace_.empty() ? "" : ".", request.name);
   std::vector<LagMetric> metrics;
-  metrics.reserve(proposal.groups.size());
-  for (const Proposal& group : proposal.groups) {
-    metrics.push_back(
-        {metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), group.trigger, group.lag_threshold});
-  }
+  for (const auto& [name, group] : std::views::zip(lag_metric_names(request, proposal), proposal.groups))
+    metrics.push_back({name, group.trigger, group.lag_threshold});
   return metrics;
 }
 
@@ -107,20 +105,24 @@ void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<st
   out.options(8, group.trigger);
 }
 
-// An existing HPA keeps its behavior.
+// An existing HPA keeps what its behavior names.
 void write_behavior(YamlLines& out, std::size_t indent, const std::optional<ExistingHpa>& hpa,
                     const WorkloadProposal& proposal) {
-  if (hpa && hpa->behavior) return out.entry(indent, {"behavior", 0, *hpa->behavior});
-  if (!proposal.grows_in_one_step && !proposal.shrinks_quickly) return;
+  if (hpa && hpa->behavior) {
+    yaml::Entry kept{"behavior", 0, *hpa->behavior};
+    if (proposal.has_short_window) shorten_window(kept.value, proposal.max_replicas.value);
+    return out.entry(indent, kept);
+  }
+  if (!proposal.grows_in_one_step && !proposal.has_short_window) return;
   out.add(indent, "behavior:");
-  if (proposal.shrinks_quickly) {
-    out.add(indent + 2, "scaleDown:", "from --quick-scale-in: the size changes more often, and batches can be late");
-    out.add(indent + 4, "stabilizationWindowSeconds: 60");
-    out.add(indent + 4, "policies: [{type: Percent, value: 25, periodSeconds: 60}]");
+  if (proposal.has_short_window) {
+    out.add(indent + 2, "scaleDown:");
+    out.add(indent + 4, fmt::format("stabilizationWindowSeconds: {}", scaling::kDelayTargetWindowSeconds),
+            "the scaler times the scale-in; remove this if you add a fallback or a trigger without a delay target");
   }
   out.add(indent + 2, "scaleUp:",
-          proposal.grows_in_one_step ? "in one step, because each further one starts the cooperative rebalance again"
-                                     : "in one step, because fewer replicas are in reserve");
+          proposal.has_short_window ? "in one step, because the scaler plans for that"
+                                    : "in one step, because each further one starts the cooperative rebalance again");
   out.add(indent + 4,
           fmt::format("policies: [{{type: Pods, value: {}, periodSeconds: 15}}]", proposal.max_replicas.value));
 }
@@ -164,7 +166,7 @@ void write_scaled_object(YamlLines& out, const Request& request, const Workload&
   // The size that an HPA has chosen for this moment is not worth restoring, but 0 must not stay.
   const bool restores = !hpa || proposal.min_replicas.value == 0;
   const bool names_hpa = hpa || ("keda-hpa-" + name).size() > kHpaNameMax;
-  const bool configures_hpa = names_hpa || proposal.grows_in_one_step || proposal.shrinks_quickly;
+  const bool configures_hpa = names_hpa || proposal.grows_in_one_step || proposal.has_short_window;
   if (restores || configures_hpa) out.add(2, "advanced:");
   if (restores) out.add(4, "restoreToOriginalReplicaCount: true", "deleting this object restores today's replicas");
   if (configures_hpa) out.add(4, "horizontalPodAutoscalerConfig:");
@@ -193,13 +195,16 @@ void write_replacement(YamlLines& out, const Request& request, const Workload& w
   }
   write_annotations(out, workload, annotations);
   out.add(0, "spec:");
-  for (const yaml::Entry& entry : object.spec) out.entry(2, entry);
+  yaml::Node spec;
+  spec.entries = object.spec;
+  if (proposal.has_short_window) shorten_window_in_spec(spec, proposal.max_replicas.value);
+  for (const yaml::Entry& entry : spec.entries) out.entry(2, entry);
   out.number(2, "minReplicaCount", proposal.min_replicas);
   out.number(2, "maxReplicaCount", proposal.max_replicas);
   write_triggers(out, request, proposal, object.groups.empty());
 }
 
-void write_existing_metrics(YamlLines& out, const ExistingHpa& hpa, const std::vector<LagMetric>& own) {
+void write_existing_metrics(YamlLines& out, const ExistingHpa& hpa, const std::vector<std::string>& own) {
   for (const kube::HpaMetric& metric : hpa.resource_metrics) {
     out.add(4, "- type: " + metric.type, "from the HPA");
     out.add(6, metric.container.empty() ? "resource:" : "containerResource:");
@@ -211,9 +216,7 @@ void write_existing_metrics(YamlLines& out, const ExistingHpa& hpa, const std::v
   }
   for (const yaml::Node& metric : hpa.other_metrics) {
     // An HPA from an earlier run has the lag metrics already.
-    const yaml::Node* external = metric.find("external");
-    const yaml::Node* name = external == nullptr ? nullptr : external->find("metric")->find("name");
-    if (name == nullptr || std::ranges::count(own, name->text, &LagMetric::name) == 0) out.item(4, metric);
+    if (!is_external_metric_in(metric, own)) out.item(4, metric);
   }
 }
 
@@ -244,7 +247,7 @@ void write_hpa(YamlLines& out, const Request& request, const Workload& workload,
     out.add(10, "type: AverageValue");
     out.string(10, "averageValue", std::to_string(metric.lag_threshold), "must equal the metric's lagThreshold");
   }
-  if (hpa) write_existing_metrics(out, *hpa, metrics);
+  if (hpa) write_existing_metrics(out, *hpa, lag_metric_names(request, proposal));
 }
 
 void write_ports(YamlLines& out, const Request& request, const GroupFacts& facts, bool has_source_ports) {

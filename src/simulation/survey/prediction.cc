@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "scaling/delay_behavior.h"
 #include "scaling/lag_threshold.h"
 #include "survey/group_model.h"
 #include "survey/thinning.h"
@@ -36,7 +37,7 @@ simulator::Policy delay_target(const GroupResult& group, const GroupModel& model
   simulator::Policy policy;
   policy.spec.min_replica_count = 1;
   policy.spec.max_replica_count = static_cast<std::int32_t>(std::min<double>(group.queues, replicas_max));
-  policy.spec.has_behavior = false;
+  scaling::use_delay_behavior(policy.spec);
   policy.spec.triggers.push_back({"s0", 0, {{"lag", scaling::TargetType::average_value, threshold}}});
   policy.triggers.push_back({.lag_threshold = threshold, .lag_at_commit = group.is_kafka, .is_kafka = group.is_kafka});
   policy.triggers.front().delay.target_s = target_s;

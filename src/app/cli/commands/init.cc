@@ -110,8 +110,6 @@ void declare_init_sizing(CLI::App& command, InitOptions& options) {
   add_replicas("--replicas", request.replicas, 1, "today's replicas (default: by the group's members)");
   add_replicas("--consumers-per-replica", request.consumers_per_replica, 1,
                "group members in one pod (default: the stream threads, or 1)");
-  command.add_flag("--quick-scale-in", options.quick_scale_in,
-                   "remove replicas after one minute instead of five: cheaper, but with more rebalances");
 }
 
 // Call it last: it refers to the options for a single workload.
@@ -211,7 +209,7 @@ void declare_init(CLI::App& command, Invocation& invocation) {
                          "replace the kafka triggers of this ScaledObject, and keep the rest; - is standard input"),
                 options->kafka)
       ->group("Kafka")
-      ->excludes("--deployment", "--statefulset", "--scale-target", "--from-hpa", "--hpa", "--quick-scale-in");
+      ->excludes("--deployment", "--statefulset", "--scale-target", "--from-hpa", "--hpa");
   command.add_option("--offset-reset-policy", options->request.offset_reset_policy, "the consumers' auto.offset.reset")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->group("Kafka")

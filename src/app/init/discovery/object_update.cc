@@ -6,6 +6,7 @@
 #include "base/split.h"
 #include "base/words.h"
 #include "init/keda_options.h"
+#include "init/scale_in_window.h"
 #include "init/yaml_files.h"
 #include "queueing/topic_names.h"
 #include "triggers/manifest_trigger.h"
@@ -80,6 +81,7 @@ class ObjectUpdater {
     for (const TriggerEdit& edit : rules_.edits) apply(edit);
     if (had_minimum && out_.min_replicas == 0) prepare_for_zero();
     for (auto&& [group, proposal] : std::views::zip(workload_.groups, out_.groups)) update_group(group, proposal);
+    set_window();
     set_cpu_request();
     warn_of_uncounted();
     out_.warnings.append_range(warnings_of_secrets(object_.triggers()));
@@ -345,6 +347,14 @@ class ObjectUpdater {
     const auto measured_s = static_cast<double>(measured.commit_interval_s.value_or(0));
     if (interval_s && !measured.may_commit_sooner && measured_s > kMeasuredFactorMax * (*interval_s + 1))
       report("commitIntervalSeconds", *interval_s, measured_s);
+  }
+
+  // The added triggers have delay targets.
+  void set_window() {
+    const bool has_fallback = node_at(&object_.root, {"spec", "fallback"}) != nullptr;
+    if (scaler_times_scale_in(object_.triggers(), has_fallback) &&
+        shorten_window_in_spec(make_path(object_.root, {"spec"}), out_.max_replicas))
+      note_change("a short scale-down window");
   }
 
   // It copies a fact of the pods, and is no setting.

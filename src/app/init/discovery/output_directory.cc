@@ -62,7 +62,6 @@ Result<EarlierFile> parse_earlier_file(const std::string& text, const std::strin
   earlier.min_replicas = object->min_replicas();
   earlier.max_replicas = object->max_replicas();
   earlier.grows_in_one_step = node_at(behavior, {"scaleUp"}) != nullptr;
-  earlier.shrinks_quickly = node_at(behavior, {"scaleDown"}) != nullptr;
   const std::string warning_start = fmt::format("# {}", kWarningMark);
   std::istringstream lines(text);
   int number = 0;

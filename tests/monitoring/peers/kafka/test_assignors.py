@@ -93,7 +93,7 @@ def test_init_warns_of_long_polls_in_a_cooperative_rebalance(
     assert ("lower max.poll.records" in done.stdout) == warns
     if warns:
         behavior = spec_of(done)["advanced"]["horizontalPodAutoscalerConfig"]["behavior"]
-        assert behavior == {"scaleUp": {"policies": [{"type": "Pods", "value": 12, "periodSeconds": 15}]}}
+        assert behavior["scaleUp"] == {"policies": [{"type": "Pods", "value": 12, "periodSeconds": 15}]}
 
 
 def test_listeners_with_their_own_topics_add_up(gantry, broker, name, topics):

@@ -158,6 +158,10 @@ def scale_up(**rules):
     return {"advanced": {"horizontalPodAutoscalerConfig": {"behavior": {"scaleUp": rules}}}}
 
 
+def scale_up_of(spec):
+    return spec.get("advanced", {}).get("horizontalPodAutoscalerConfig", {}).get("behavior", {}).get("scaleUp", {})
+
+
 def pods(value, seconds):
     return [{"type": "Pods", "value": value, "periodSeconds": seconds}]
 
@@ -190,7 +194,9 @@ def test_both_commands_name_the_settings_that_delay_a_start_or_a_scale_out(gantr
         manifest["spec"] = {"scaleTargetRef": {"name": "worker"}, "minReplicaCount": 1, "maxReplicaCount": 4} | spec
         manifest["spec"]["triggers"] = [{"type": "kafka", "metadata": plain | options}]
         done = take_over(gantry, tmp_path, manifest)
-        assert spec_of(done).items() >= spec.items()
+        after = spec_of(done)
+        assert scale_up_of(after).items() >= scale_up_of(spec).items()
+        assert (after | {"advanced": None}).items() >= (spec | {"advanced": None}).items()
         code, findings = doctor(tmp_path / "after.yaml", done.stdout)
         expected = {setting} - {None}
         assert {one for one in settings if f"WARNING: {one}: " in done.stderr} == expected, spec
