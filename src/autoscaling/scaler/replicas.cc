@@ -267,8 +267,7 @@ std::optional<scaling::WorkloadSize> Replicas::Hpa::workload() const {
 std::optional<scaling::WorkloadSize> Replicas::workload_of(const std::string& namespace_,
                                                            const std::string& name) const {
   const auto object = scaled_objects_.kept.find(Name(namespace_, name));
-  // Without access, the last size would be out of date after the next change, and a request for it would undo that.
-  if (object == scaled_objects_.kept.end() || !unknown_.empty()) return std::nullopt;
+  if (object == scaled_objects_.kept.end()) return std::nullopt;
   const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
   if (hpa == hpas_.kept.end()) return std::nullopt;
   return hpa->second.current ? hpa->second.workload() : original_workload(object->second, hpa->second);
@@ -286,7 +285,7 @@ std::optional<scaling::WorkloadSize> Replicas::workload_by_metric(const std::str
                                                                   std::string_view metric,
                                                                   std::string_view selector) const {
   const Hpa* found = only_hpa_with(namespace_, fmt::format("{}?{}", metric, selector));
-  return found == nullptr || !unknown_.empty() ? std::nullopt : found->workload();
+  return found == nullptr ? std::nullopt : found->workload();
 }
 
 const Replicas::Hpa* Replicas::only_hpa_with(const std::string& namespace_, const std::string& identity) const {
@@ -305,7 +304,7 @@ triggers::Scale Replicas::scale_of(const std::string& namespace_, const std::str
   if (object == scaled_objects_.kept.end())
     return unknown_.empty() ? triggers::Scale{triggers::Scale::Kind::jobs} : triggers::Scale();
   triggers::Scale scale{object->second.scale_kind};
-  if (const auto size = workload_of(namespace_, name); size) scale.replicas = size->desired;
+  if (const auto size = workload_of(namespace_, name); size && unknown_.empty()) scale.replicas = size->desired;
   const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
   if (hpa != hpas_.kept.end()) scale.tolerance = hpa->second.tolerance;
   if (hpa != hpas_.kept.end() && unknown_.empty()) scale.hpa.window_s = hpa->second.window_s;
@@ -322,7 +321,7 @@ std::optional<triggers::Scale> Replicas::scale_by_metric(const std::string& name
   triggers::Scale scale = found->metrics.at(identity);
   scale.replicas = found->size;
   scale.tolerance = found->tolerance;
-  if (unknown_.empty()) scale.hpa.window_s = found->window_s;
+  scale.hpa.window_s = found->window_s;
   scale.awaits_hpa = !found->current;
   return scale;
 }

@@ -5,8 +5,8 @@ import threading
 import time
 
 import pytest
+from support import api_server, wire
 from support import gantry as commands
-from support import wire
 from support.codes import SEND_MESSAGE_V2
 from support.init_groups import Group
 from support.scaler_calls import Scaler
@@ -20,6 +20,19 @@ def broker(binary, tmp_path_factory):
     running = commands.Broker(binary, tmp_path_factory.mktemp("broker"))
     yield running
     running.stop()
+
+
+@pytest.fixture
+def kubeconfig(tmp_path):
+    """The HPA has the default scale-down window, so the scaler holds no size itself."""
+    scaled_object = {"metadata": {"namespace": "tests", "name": "worker"}, "spec": {"scaleTargetRef": {"name": "w"}}}
+    hpa = {
+        "metadata": {"namespace": "tests", "name": "keda-hpa-worker"},
+        "spec": {"maxReplicas": 100},
+        "status": {"currentReplicas": 1, "desiredReplicas": 1, "conditions": [{"type": "AbleToScale", "status": "True"}]},
+    }
+    with api_server.serving(tmp_path, [scaled_object], hpas=[hpa]) as path:
+        yield path
 
 
 class Traffic(threading.Thread):
@@ -42,8 +55,8 @@ class Traffic(threading.Thread):
 
 
 @pytest.mark.parametrize("kind", FILTERS)
-def test_excluded_messages_neither_size_nor_activate_a_group(broker, kind):
-    with Group(broker) as group, Scaler() as scaler:
+def test_excluded_messages_neither_size_nor_activate_a_group(broker, kubeconfig, kind):
+    with Group(broker) as group, Scaler("--kubeconfig", kubeconfig) as scaler:
         topic = group.topic(queues=1)
         group.join({topic: FILTERS[kind][1]}, kind=FILTERS[kind][0])
         group.commit(topic)
