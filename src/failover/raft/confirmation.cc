@@ -45,7 +45,7 @@ void Confirmation::cancel() {
   done_ = nullptr;
   if (const auto connector = std::exchange(connector_, nullptr)) connector->cancel();
   error_code ignored;
-  socket_.close(ignored);
+  static_cast<void>(socket_.close(ignored));
 }
 
 }  // namespace gantry::raft
