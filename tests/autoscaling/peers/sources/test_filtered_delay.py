@@ -29,7 +29,11 @@ def kubeconfig(tmp_path):
     hpa = {
         "metadata": {"namespace": "tests", "name": "keda-hpa-worker"},
         "spec": {"maxReplicas": 100},
-        "status": {"currentReplicas": 1, "desiredReplicas": 1, "conditions": [{"type": "AbleToScale", "status": "True"}]},
+        "status": {
+            "currentReplicas": 1,
+            "desiredReplicas": 1,
+            "conditions": [{"type": "AbleToScale", "status": "True"}],
+        },
     }
     with api_server.serving(tmp_path, [scaled_object], hpas=[hpa]) as path:
         yield path

@@ -50,8 +50,9 @@ struct Trial {
     workload_model::ScaledWorkload model(policy().policy, workload(), {topic()}, fixed_replicas);
     double replica_seconds = 0;
     while (model.now_ms() < kLengthMs) {
-      if (model.is_due()) model.decide();
+      // As in the observer, the reading at the moment of a restart is the new scaler's first.
       if (model.now_ms() == restart_at_s * 1'000) model.start_scalers();
+      if (model.is_due()) model.decide();
       const std::int64_t from_ms = model.now_ms();
       model.advance(kLengthMs);
       replica_seconds += model.replicas().desired() * static_cast<double>(model.now_ms() - from_ms) / 1'000;

@@ -31,9 +31,8 @@ std::string shortfall_text(const Shortfall& one, const Situation& at) {
       return fmt::format("{}: at the present rate, {} messages are due within {:.0f} s, and only {} would be handled",
                          size, due, one.seconds, handled);
     case Shortfall::Of::reserve:
-      return fmt::format(
-          "{}: with a reserve of 20 %, {} messages are due within {:.0f} s, and only {} would be handled", size, due,
-          one.seconds, handled);
+      return fmt::format("{}: with a reserve, {} messages are due within {:.0f} s, and only {} would be handled", size,
+                         due, one.seconds, handled);
     case Shortfall::Of::replay:
       return fmt::format("{}: messages of the last {:.0f} s would have waited for over {:.0f} s", size, one.seconds,
                          one.due);
