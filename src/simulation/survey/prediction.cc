@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "scaling/delay_behavior.h"
 #include "scaling/lag_threshold.h"
@@ -18,6 +19,7 @@ constexpr double kSpareFactorMin = 1.05, kSpareFactorMax = 1.25;
 constexpr double kBatchHeightFactor = 3;  // times the median load
 constexpr double kBatchMessagesShare = 0.1;
 constexpr double kVisibleBatchSteps = 5;  // A shorter batch has no clear height.
+constexpr double kLevelBatchError = 0.1;  // between the steps of a batch that keeps its height
 constexpr double kSpeedMin = 0.001;       // The simulator divides by the capacity.
 constexpr double kCommitSecondsMin = 5;
 constexpr double kCommitShareMax =
@@ -45,6 +47,24 @@ simulator::Policy delay_target(const GroupResult& group, const GroupModel& model
   return policy;
 }
 
+// A batch that starts within a step looks like a gentle rise, and would warn the simulated scaler early. Here it starts
+// with the next step at its full height, and ends that much later.
+void sharpen_batches(Values& rates) {
+  const double usual_max = kBatchHeightFactor * median_of(rates);
+  for (std::size_t first = 1; first + 2 < rates.size(); ++first) {
+    const double before = rates[first - 1], height = rates[first + 1];
+    const bool is_level = std::abs(rates[first + 2] - height) <= kLevelBatchError * height;
+    const bool is_partial = rates[first] > usual_max && rates[first] < (1 - kLevelBatchError) * height;
+    if (before > usual_max || !is_partial || !is_level) continue;
+    double moved = std::exchange(rates[first], before) - before;
+    for (std::size_t i = first + 2; i < rates.size() && moved > 0; ++i) {
+      const double added = std::clamp(height - rates[i], 0.0, moved);
+      rates[i] += added;
+      moved -= added;
+    }
+  }
+}
+
 class Predictor {
  public:
   // `prediction` has the recorded figures, and gets the predicted ones.
@@ -66,8 +86,9 @@ class Predictor {
   // If the rate is only a lower bound, the history cannot show that the group needs more than it has. Without
   // `has_own_limits`, the policy's limits are only the survey's assumption.
   void run(bool has_own_limits) {
-    const Simulated simulated = simulate();
+    Simulated simulated = simulate();
     const double batch_steps = mean_batch_steps();
+    if (result_.is_lower_bound && batch_steps == 0) keep_recorded_peak(simulated.replicas);
     sizes_.predicted = has_own_limits ? within_limits(sizes_.real, policy_.spec) : sizes_.real;
     result_.predicted = result_.real;
     const bool is_cut =
@@ -130,7 +151,21 @@ class Predictor {
   }
 
   Simulated simulate() const {
-    return simulate_thinned(policy_, workload_, covered_load(), result_.grid, assumptions_.target_s() * 1'000);
+    Load load = covered_load();
+    sharpen_batches(load.rates);
+    return simulate_thinned(policy_, workload_, load, result_.grid, assumptions_.target_s() * 1'000);
+  }
+
+  // At a lower bound, the recorded replicas have no reserve near the peak, so any pause makes the model grow for hours.
+  // The real ones did not fall behind there, so they have a reserve.
+  void keep_recorded_peak(Values& replicas) const {
+    const Values rates = covered_load().rates;
+    const double near_peak = std::ranges::max(rates) / kSpareFactorMax;
+    for (std::size_t n = 0; n < covered_.size(); ++n) {
+      const double recorded = sizes_.real[covered_[n]];
+      const bool had_to_be_busy = rates[n] >= near_peak && kSpareFactorMax * rates[n] > recorded * workload_.capacity;
+      if (had_to_be_busy && recorded >= policy_.spec.min_replica_count) replicas[n] = std::min(replicas[n], recorded);
+    }
   }
 
   // More replicas may not help in a slow spell, so what was late in one stays late.
