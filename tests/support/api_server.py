@@ -48,3 +48,15 @@ def serving(directory, scaled_objects=(), replicas=2, hpas=()):
         finally:
             stopping.set()
             server.shutdown()
+
+
+def serving_default_window(directory, name):
+    """One workload of one replica. Its HPA has the default scale-down window, so the scaler holds no size itself."""
+    scaled_object = {"metadata": {"namespace": "tests", "name": name}, "spec": {"scaleTargetRef": {"name": name}}}
+    able = {"type": "AbleToScale", "status": "True"}
+    hpa = {
+        "metadata": {"namespace": "tests", "name": f"keda-hpa-{name}"},
+        "spec": {"maxReplicas": 100},
+        "status": {"currentReplicas": 1, "desiredReplicas": 1, "conditions": [able]},
+    }
+    return serving(directory, [scaled_object], hpas=[hpa])

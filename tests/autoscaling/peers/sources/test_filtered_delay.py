@@ -24,18 +24,7 @@ def broker(binary, tmp_path_factory):
 
 @pytest.fixture
 def kubeconfig(tmp_path):
-    """The HPA has the default scale-down window, so the scaler holds no size itself."""
-    scaled_object = {"metadata": {"namespace": "tests", "name": "worker"}, "spec": {"scaleTargetRef": {"name": "w"}}}
-    hpa = {
-        "metadata": {"namespace": "tests", "name": "keda-hpa-worker"},
-        "spec": {"maxReplicas": 100},
-        "status": {
-            "currentReplicas": 1,
-            "desiredReplicas": 1,
-            "conditions": [{"type": "AbleToScale", "status": "True"}],
-        },
-    }
-    with api_server.serving(tmp_path, [scaled_object], hpas=[hpa]) as path:
+    with api_server.serving_default_window(tmp_path, "worker") as path:
         yield path
 
 

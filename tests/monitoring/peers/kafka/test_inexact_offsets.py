@@ -5,6 +5,7 @@ import time
 import pytest
 from confluent_kafka import TopicPartition
 from gantry_process import scrape
+from support import api_server
 from support.waiting import eventually
 
 THRESHOLD = 1000
@@ -30,10 +31,14 @@ def test_transaction_markers_ask_for_no_replicas(broker, scaler, name, in_transa
         assert scaler.trigger(broker.bootstrap, name, **options).value() == 3 * THRESHOLD
 
 
-def test_an_open_transaction_asks_for_no_replicas_until_it_commits(broker, scaler, name):
+def test_an_open_transaction_asks_for_no_replicas_until_it_commits(broker, gantry, name, tmp_path):
     broker.backlog(name, [1] * 6, [1] * 6)
     options = {"targetDelaySeconds": 10, "replicaCapacity": 1, "commitIntervalSeconds": 0, "lagThreshold": THRESHOLD}
-    with broker.member(name):
+    with (
+        api_server.serving_default_window(tmp_path, name) as kubeconfig,
+        gantry.scaler(flags=["--kubeconfig", kubeconfig]) as scaler,
+        broker.member(name),
+    ):
         producer = broker.begin_transaction(name, [100] * 6)
         trigger = scaler.trigger(broker.bootstrap, name, detectBottleneck="false", **options)
         eventually(lambda: trigger.value() == THRESHOLD, "one replica")
