@@ -13,6 +13,7 @@ from gantry_process import UNCACHED, Gantry, scrape
 from harness.certificates import Authority
 from kafka_broker import results
 from shared_cluster import FETCH, LIST_OFFSETS, SharedCluster, login, threads_of
+from support import api_server
 from support.waiting import eventually
 
 USERS = 80
@@ -118,7 +119,7 @@ def test_markers_and_aborted_records_never_activate_a_delay_target(shared, gantr
         assert trigger.active() is False
 
 
-def test_an_open_transaction_is_found_without_a_fetch(shared, gantry, name):
+def test_an_open_transaction_is_found_without_a_fetch(shared, gantry, name, tmp_path):
     broker, [link] = shared.direct, shared.plain
     broker.backlog(name, [30] * 6, [30] * 6)
     options = DELAY | {
@@ -127,7 +128,11 @@ def test_an_open_transaction_is_found_without_a_fetch(shared, gantry, name):
         "lagThreshold": 1000,
         "detectBottleneck": "false",
     }
-    with broker.member(name), gantry.scaler(PATIENT) as scaler:
+    with (
+        broker.member(name),
+        api_server.serving_default_window(tmp_path, name) as kubeconfig,
+        gantry.scaler(PATIENT, flags=["--kubeconfig", kubeconfig]) as scaler,
+    ):
         trigger = scaler.trigger(shared.plain_address, name, **options)
         assert wait_s(scaler, trigger) == 0
         with dropping(link, lambda api_key, _: api_key == FETCH):
