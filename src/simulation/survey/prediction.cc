@@ -81,6 +81,7 @@ class Predictor {
       if (!std::isnan(sizes_.real[i])) covered_.push_back(i);
     }
     describe_workload();
+    load_ = covered_load();
   }
 
   // If the rate is only a lower bound, the history cannot show that the group needs more than it has. Without
@@ -151,7 +152,7 @@ class Predictor {
   }
 
   Simulated simulate() const {
-    Load load = covered_load();
+    Load load = load_;
     sharpen_batches(load.rates);
     return simulate_thinned(policy_, workload_, load, result_.grid, assumptions_.target_s() * 1'000);
   }
@@ -159,7 +160,7 @@ class Predictor {
   // At a lower bound, the recorded replicas have no reserve near the peak, so any pause makes the model grow for hours.
   // The real ones did not fall behind there, so they have a reserve.
   void keep_recorded_peak(Values& replicas) const {
-    const Values rates = covered_load().rates;
+    const Values& rates = load_.rates;
     const double near_peak = std::ranges::max(rates) / kSpareFactorMax;
     for (std::size_t n = 0; n < covered_.size(); ++n) {
       const double recorded = sizes_.real[covered_[n]];
@@ -170,7 +171,7 @@ class Predictor {
 
   // More replicas may not help in a slow spell, so what was late in one stays late.
   void count_late(const Simulated& simulated) {
-    const Values rates = covered_load().rates;
+    const Values& rates = load_.rates;
     double late = 0, late_in_spells = 0, real_share = 1;
     for (std::size_t n = 0; n < covered_.size(); ++n) {
       const std::size_t i = covered_[n];
@@ -193,7 +194,7 @@ class Predictor {
       // At a lower bound, the peak takes all the members' time, so even the backlog of one rebalance would last for
       // hours. The saving stays that of the proven rate.
       const double peak_share =
-          std::ranges::max(covered_load().rates) / workload_.capacity / useful_replicas(policy_, workload_);
+          std::ranges::max(load_.rates) / workload_.capacity / useful_replicas(policy_, workload_);
       workload_.capacity *= std::clamp(kSpareFactorMax * peak_share, kSpareFactorMin, kSpareFactorMax);
       count_late(simulate());
     }
@@ -215,7 +216,7 @@ class Predictor {
 
   // The mean length of the load's batches, or 0 if they hold few of its messages.
   double mean_batch_steps() const {
-    const Values rates = covered_load().rates;
+    const Values& rates = load_.rates;
     const double usual_max = kBatchHeightFactor * median_of(rates);
     double messages = 0, steps = 0, batches = 0;
     for (std::size_t i = 0; i < rates.size(); ++i) {
@@ -248,6 +249,7 @@ class Predictor {
   simulator::Workload workload_;
   double load_factor_ = 1;
   std::vector<std::size_t> covered_;  // steps
+  Load load_;                         // in those steps
 };
 
 // Sets the recorded figures, in replicas of that many members, and returns the models for a prediction.

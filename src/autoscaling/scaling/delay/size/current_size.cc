@@ -5,7 +5,7 @@
 namespace gantry::scaling {
 namespace {
 
-constexpr int64_t kHpaWindowMs = 300'000;  // the default for a scale-in
+constexpr auto kHpaWindowMs = static_cast<int64_t>(HpaTiming::kDefaultWindowSeconds * 1'000);
 
 }  // namespace
 
