@@ -157,7 +157,8 @@ def test_only_the_time_since_the_creation_counts(url):
 
 
 def test_an_object_that_was_just_created_gets_a_prediction(url):
-    result = result_of(url, applied("pinned", 6, age_s=10))
+    since_import_s = time.time() - END_S  # The survey's range ends now, and earlier tests can take minutes.
+    result = result_of(url, applied("pinned", 6, age_s=10 - since_import_s))
     [row] = result["workloads"]
     assert result["applied"] is None and row["applied"] is None and "since its creation" in row["notes"][0]
     assert row["covered_hours"] == pytest.approx(HOURS, abs=0.2) and row["predicted_pod_hours"] is not None
