@@ -287,14 +287,6 @@ def test_the_scalers_egress_is_restricted_where_its_servers_are_listed(helm, pol
     assert [{} not in one["spec"]["egress"] for one in of_kind(objects, "NetworkPolicy")] == [is_restricted] * 2
 
 
-@pytest.mark.parametrize(("profiles", "values"), [(["basic"], {}), (["basic", "recommended"], {"nodeLocal": True})])
-def test_the_defaults_replace_the_last_releases_profiles(helm, tmp_path, profiles, values):
-    folder = last_release.charts(tmp_path) / "gantry-scaler/profiles"
-    files = [f"--values={folder / name}.yaml" for name in profiles]
-
-    assert render_role(helm, "scaler", values) == render_role(helm, "scaler", {}, *files)
-
-
 def test_only_the_deployment_observes_and_has_a_disruption_budget(helm):
     objects = render_role(helm, "scaler", observing(nameServers="ns:9876") | {"nodeLocal": True})
     files = of_kind(objects, "ConfigMap")[0]["data"]

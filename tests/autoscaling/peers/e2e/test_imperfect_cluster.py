@@ -133,7 +133,7 @@ def test_both_steps_work_under_limit_ranges_and_quotas(cluster, each_helm):
 def test_the_documented_upgrade_keeps_the_values_of_the_last_release(cluster, each_helm, tmp_path):
     chart = last_release.charts(tmp_path) / "gantry-scaler"
     add_node(cluster, "full", cpu="1m", memory="1Mi")
-    values = "-f", chart / "profiles/recommended.yaml", "--set=extraArgs={--verbose}"
+    values = "--set=nodeLocal=true", "--set=extraArgs={--verbose}"
     namespace = "-n", "gantry-system", "--create-namespace"
     run_helm(cluster, each_helm, "install", "gantry-scaler", chart, *namespace, *values)
 

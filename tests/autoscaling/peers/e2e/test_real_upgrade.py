@@ -53,14 +53,15 @@ def change(nodes, command, role, kind, version):
     assert f"{REGISTRY_IMAGE}:{version} " in nodes.kubectl("get", *workload, "-o", "wide").replace("\n", " ")
 
 
-@pytest.mark.parametrize("profile", ["basic", "recommended"])
-def test_the_scaler_goes_on_scaling_the_objects_that_the_last_release_wrote(nodes, old_charts, old_version, profile):
+@pytest.mark.parametrize("is_local", [False, True], ids=["basic", "node-local"])
+def test_the_scaler_goes_on_scaling_the_objects_that_the_last_release_wrote(nodes, old_charts, old_version, is_local):
     chart = old_charts / "gantry-scaler"
     nodes.shell(
         f"helm install gantry-scaler {chart} -n gantry-system --create-namespace --wait "
-        f"-f {chart}/profiles/{profile}.yaml --set image.repository={REGISTRY_IMAGE}"
+        f"--set nodeLocal={str(is_local).lower()} --set image.repository={REGISTRY_IMAGE}"
     )
-    upgraded, rolled_back = f"{profile}-upgraded", f"{profile}-rolled-back"
+    prefix = "local" if is_local else "basic"
+    upgraded, rolled_back = f"{prefix}-upgraded", f"{prefix}-rolled-back"
     try:
         for name in (upgraded, rolled_back):
             start_consumers(nodes, name, name)
@@ -69,7 +70,7 @@ def test_the_scaler_goes_on_scaling_the_objects_that_the_last_release_wrote(node
         for name, command, version in ((upgraded, UPGRADE, VERSION), (rolled_back, ROLLBACK, old_version)):
             change(nodes, command, "scaler", "deploy", version)
             has_node_pods = nodes.kubectl("get", "daemonset", "-n", "gantry-system", "-o", "name") != ""
-            assert has_node_pods == (profile == "recommended")
+            assert has_node_pods == is_local
             assert nodes.replicas("shop", name) <= 1
             send(name, 2_000)
             wait_for_replicas(nodes, "shop", name, 2)
