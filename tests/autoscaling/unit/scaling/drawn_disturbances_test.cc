@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "named_workloads.h"
+
 namespace gantry::scaling::loop {
 namespace {
 
@@ -40,6 +42,25 @@ TEST(DrawnDisturbances, AShorterWindowAdoptsAMissingPodOfARollout) {
     }
     fmt::print("with a window of {} s, {} of 40 rollouts lose a replica\n", window_s, shrunk);
     EXPECT_GT(shrunk, 0) << window_s;
+  }
+}
+
+// A reading with outdated offsets shows a group that seems to be behind. That must not put off the trials for good.
+TEST(DrawnDisturbances, AShortSlowdownLeavesNoLastingCostIfReadingsAreUneven) {
+  constexpr int kNeededMax = 8;  // twice the size that keeps up
+  const auto [first, last] = chosen_seeds(1, 30);
+  for (unsigned seed = first; seed <= last; ++seed) {
+    Random random(seed);
+    const int start = 200 + random.below(1'600);
+    Scenario scenario = installed({.duration = start + 2'400, .handling = slow_between(start, start + 150, 0.4)});
+    scenario.rate = constant(26 + random.below(12));
+    scenario.knows_workload = true;
+    scenario.time_error_s = 1;
+    scenario.repeated_share = 0.3;
+    scenario.has_init_behavior = seed % 2 == 0;
+    const Result result = Loop(scenario, Policy::learned, seed).run();
+    EXPECT_GT(result.peak, kNeededMax) << "seed " << seed;
+    EXPECT_LE(result.last, kNeededMax) << "seed " << seed;
   }
 }
 
