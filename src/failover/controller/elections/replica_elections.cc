@@ -428,11 +428,18 @@ void Replica::submit_election(ElectMaster election, const KeptReplicas& kept, Wr
 void Replica::catch_up_when_ready(const ReplicaSet& set, Vacancy& vacancy) {
   std::vector<Contender> brokers = contenders_of_old_state(set);
   // The state does not say who is in sync now, so any missing broker may be the only one with all messages.
-  if (!std::ranges::all_of(brokers, &Contender::heard)) return begin_round(vacancy);
+  const auto is_running = [&](const Contender& one) {
+    return one.facts.alive && liveness_.alive(set.cluster_name, set.broker_name, one.facts.broker_id, now());
+  };
+  // A broker that has started without a role sends a heartbeat only every 5 s. The round's readings stay valid over
+  // such a gap unless a log grows.
+  const bool log_grows = vacancy.newest_at_start && newest_position(brokers) > *vacancy.newest_at_start;
+  if (!std::ranges::all_of(brokers, is_running) || (log_grows && !std::ranges::all_of(brokers, &Contender::heard)))
+    return begin_round(vacancy);
   if (!vacancy.newest_at_start) vacancy.newest_at_start = newest_position(brokers);
   for (Contender& one : brokers) {
-    one.heard &= liveness_.last_heard(set.cluster_name, set.broker_name, one.facts.broker_id) >=
-                 vacancy.since + settings_.candidate_delay_ms;
+    one.heard = liveness_.last_heard(set.cluster_name, set.broker_name, one.facts.broker_id) >=
+                vacancy.since + settings_.candidate_delay_ms;
   }
   send_probes(set, vacancy, brokers);
   const auto is_awaited = [](const Contender& one) { return !one.heard || one.measuring; };

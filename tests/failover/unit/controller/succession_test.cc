@@ -471,6 +471,23 @@ TEST_F(SuccessionTest, RestoredStateNamesNoMasterUntilAllBrokersAreHeard) {
   EXPECT_EQ(set().master_id, 2);
 }
 
+TEST_F(SuccessionTest, BrokersThatWaitForARoleConfirmARestoreWithAHeartbeatEveryFiveSeconds) {
+  MonotonicMs apart_ms = 0;
+  for (auto& [id, broker] : brokers) broker.heartbeats = false;
+  also_ticked.emplace_back([&] {
+    for (const auto& [id, broker] : brokers) {
+      const std::string address = "a:" + std::to_string(id);
+      if ((now + (id * apart_ms)) % 5'000 == 0) replica.heartbeat({"c", "set", id, address, 1, 100});
+    }
+  });
+  for (const MonotonicMs apart : {0, 200, 1'660}) {
+    apart_ms = apart;
+    restore();
+    pass(12'000);
+    EXPECT_TRUE(set().master_id) << "with heartbeats " << apart << " ms apart";
+  }
+}
+
 TEST_F(SuccessionTest, RestoreDoesNotWaitForAnIdThatANewOneHasSuperseded) {
   replica.request(replication::ApplyBrokerId{"c", "set", 4, "a:3;2"}, [](const auto&) {});
   also_ticked.emplace_back([&] { replica.heartbeat({"c", "set", 4, "a:3", 1, 100}); });
