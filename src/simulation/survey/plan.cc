@@ -54,18 +54,18 @@ std::map<std::string, std::int32_t> queues_by_topic(const Matrix& counts, const 
 // The reasons why groups of the cluster are not read.
 using SkippedGroups = std::map<std::string, std::string>;
 
-// Brokers that serve their own series are joined by a few labels, in which two clusters can agree. Only a group's
-// coordinator serves its commits, so commits that disagree for most of the time are from several clusters.
-Result<Names> groups_in_several_clusters(const RunQuery& run, const Scope& scope, const Grid& coarse) {
+// Brokers that serve their own series are joined by a few labels, in which two clusters can agree. Offsets that
+// disagree for most of the time are from several clusters. Returns the values of `label` for which `query` says so.
+Result<Names> in_several_clusters(const RunQuery& run, const Scope& scope, const std::string& query,
+                                  std::string_view label, const Grid& coarse) {
   if (!scope.exporter->is_in_brokers) return Names();
-  const auto disagreements = look_up(run, scope.disagreeing_commits(), coarse);
+  const auto disagreements = look_up(run, query, coarse);
   if (!disagreements) return std::unexpected(disagreements.error());
-  Names groups;
+  Names names;
   for (const auto& [labels, values] : *disagreements) {
-    if (std::ranges::count(values, 1) > std::ranges::count(values, 0))
-      groups.insert(label_of(labels, scope.group_label()));
+    if (std::ranges::count(values, 1) > std::ranges::count(values, 0)) names.insert(label_of(labels, label));
   }
-  return groups;
+  return names;
 }
 
 SkippedGroups skipped_groups(const Cluster& cluster, const Names& mixed_groups, const Selection& selection) {
@@ -198,7 +198,8 @@ Result<Plan> plan_survey(const RunQuery& run, const Grid& range, const Selection
     if (!empty) return std::unexpected(empty.error());
     const auto queues = look_up(run, empty->scope.queues(), coarse);
     if (!queues) plan.warnings.push_back(fmt::format("{}: no queue counts: {}", cluster.name, queues.error().message));
-    const auto mixed = groups_in_several_clusters(run, empty->scope, coarse);
+    const Scope& scope = empty->scope;
+    const auto mixed = in_several_clusters(run, scope, scope.disagreeing_commits(), scope.group_label(), coarse);
     if (!mixed) return std::unexpected(mixed.error());
     if (!mixed->empty())
       plan.warnings.push_back(cluster.name + " has the series of several clusters; pass --cluster-label");
@@ -217,11 +218,20 @@ Result<std::vector<Batch>> clusters_with_topics(const RunQuery& run, const Grid&
   auto found = discover(run, range, scopes, topics);
   if (!found) return std::unexpected(found.error());
   std::vector<Batch> batches;
-  for (const Cluster& cluster : find_clusters(found->sources, found->grid.coarse(kDiscoverySteps), "")) {
+  const Grid coarse = found->grid.coarse(kDiscoverySteps);
+  for (const Cluster& cluster : find_clusters(found->sources, coarse, "")) {
     // A load without one of the topics would understate the cost.
     if (cluster.groups.begin()->second != topics) continue;
     auto batch = empty_batch(run, cluster, found->grid, selection);
     if (!batch) return std::unexpected(batch.error());
+    const Scope& scope = batch->scope;
+    const auto mixed =
+        in_several_clusters(run, scope, scope.disagreeing_end_offsets(topics), scope.exporter->topic_label, coarse);
+    if (!mixed) return std::unexpected(mixed.error());
+    if (!mixed->empty()) {
+      return fail(Errc::already_exists, "several clusters have the topic {}; pass --selector with a label of this one",
+                  *mixed->begin());
+    }
     batches.push_back(std::move(*batch));
   }
   return batches;

@@ -35,7 +35,8 @@ struct Plan {
 // Errors: not_found if no known exporter has recorded a group, and those of the queries.
 Result<Plan> plan_survey(const RunQuery& run, const Grid& range, const Selection& selection);
 
-// A batch without groups for each cluster that has all these topics.
+// A batch without groups for each cluster that has all these topics. Errors: already_exists if no usual label tells
+// two of them apart.
 Result<std::vector<Batch>> clusters_with_topics(const RunQuery& run, const Grid& range, const Selection& selection,
                                                 bool is_kafka, const Names& topics);
 

@@ -120,6 +120,16 @@ std::string most_in_whole_hour(const Scope& scope, std::string_view function) {
   return fmt::format("max({0}({1}[1h]) and {1} offset 1h)", function, series(scope, scope.exporter->produced, {}));
 }
 
+// By `label`: 1 while two series of one part's offset disagree. Replicas of a Prometheus read an offset at different
+// moments, so one must be far behind the other.
+std::string disagreement_of(const Scope& scope, std::string_view label, std::string_view owner,
+                            std::string_view offsets) {
+  return fmt::format(
+      "max by ({0}) (min by ({1}, {2}) (max_over_time({3}[5m])) < bool max by ({1}, {2}) (max_over_time({3}[5m] offset "
+      "15m)))",
+      label, owner, scope.exporter->part_label, offsets);
+}
+
 }  // namespace
 
 Grid Grid::coarse(std::size_t steps) const {
@@ -193,11 +203,11 @@ std::string Scope::produced_by_source(const Names& topics) const {
 }
 
 std::string Scope::disagreeing_commits() const {
-  // Replicas of a Prometheus read one offset at different moments, so a series must be far behind another.
-  return fmt::format(
-      "max by ({0}) (min by ({1}, {2}) (max_over_time({3}[5m])) < bool max by ({1}, {2}) (max_over_time({3}[5m] offset "
-      "15m)))",
-      group_label(), group_and_topic(*this), exporter->part_label, series(*this, exporter->committed, {}));
+  return disagreement_of(*this, group_label(), group_and_topic(*this), series(*this, exporter->committed, {}));
+}
+
+std::string Scope::disagreeing_end_offsets(const Names& topics) const {
+  return disagreement_of(*this, exporter->topic_label, exporter->topic_label, end_offsets(*this, topics));
 }
 
 std::string Scope::hourly_samples() const { return most_in_whole_hour(*this, "count_over_time"); }

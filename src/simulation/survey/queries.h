@@ -70,6 +70,7 @@ struct Scope {
   std::string produced_by_source(const Names& topics) const;
   // By group: 1 while two series of one partition's commit disagree, and otherwise 0.
   std::string disagreeing_commits() const;
+  std::string disagreeing_end_offsets(const Names& topics) const;  // the same by topic
   // One series each, for the hour before each point: the most samples of an end offset, and the most changes.
   std::string hourly_samples() const;
   std::string hourly_changes() const;

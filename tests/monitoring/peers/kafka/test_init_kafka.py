@@ -2,12 +2,14 @@
 
 import concurrent.futures
 import contextlib
+import time
 
 import yaml
 from gantry_process import UNCACHED, scrape
 from kafka_broker import Broker
 from local_kafka import background, free_ports
-from support import ports
+from support import ports, prometheus_server
+from support.group_histories import Recorder, fixed_group, rates_of
 from support.init_groups import comment_on, doctor, spec_of, trigger_of
 from support.waiting import eventually
 
@@ -141,6 +143,20 @@ def test_finds_the_exporters_series_in_prometheus(gantry, broker, name, tmp_path
             return "Simulated with this file" in init(gantry, broker, name, *history).stdout
 
         eventually(is_simulated, "simulation")
+
+
+def test_two_redpanda_clusters_with_one_topic_are_not_mixed(gantry, broker, name, tmp_path):
+    def series_of(region, rate):
+        history = fixed_group(name, rates_of(lambda _: rate, 1), 2, 1000, 2)
+        history.topic = name
+        return Recorder("redpanda", int(time.time()), {"region": region}).record(history)
+
+    broker.backlog(name, [5, 5], [5, 5])
+    with prometheus_server.holding(tmp_path, [*series_of("eu", 50), *series_of("us", 900)]) as url:
+        flags = ["--prometheus", url, "--range=1d", "--capacity=40"]
+        mixed, chosen = (init(gantry, broker, name, *flags, *more).stdout for more in ([], ['--selector=region="eu"']))
+    assert "Load:" not in mixed and "pass --selector" in mixed
+    assert "up to 50 " in chosen
 
 
 def test_a_password_is_referred_to_by_name(gantry, name, tmp_path):
