@@ -54,6 +54,7 @@ CASES = {
         {'gantry_scaler_trigger_scale_in_blocked{name="a"}': ("0x80", "1x80")},
         {"name": "a"},
     ),
+    "GantryScalerPartMissing": ({'gantry_scaler_trigger_part_missing{name="a"}': OFF}, {"name": "a"}),
     "GantryScalerBacklogGrowing": (
         {
             'gantry_scaler_trigger_lag_messages{name="a"}': ("9000-100x60", "2000+100x60"),

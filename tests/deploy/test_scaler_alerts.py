@@ -134,6 +134,7 @@ def test_each_advised_command_works_as_written(helm, scaler, release, namespace)
     causes = {
         "GantryScalerTriggerFailing": ("shop/mailer", "topic mials"),
         "GantryScalerScaleInBlocked": ("shop/held", "broker-lost"),
+        "GantryScalerPartMissing": ("shop/held", "broker-lost"),
         "GantryScalerBacklogGrowing": ("shop/growing", "1..20 allowed"),
         "GantryScalerDelayTargetMissed": ("shop/growing", "12 replicas"),
     }

@@ -55,8 +55,17 @@ groups:
         annotations:
           summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} cannot be scaled in"
           description: >-
-            Its lag has been only a lower bound for an hour, because a broker, a partition, a permission or a consumer's
-            report is missing. To see which, run `kubectl --namespace=gantry-system exec deploy/gantry-scaler --
+            Its lag has been only a lower bound for an hour, because a permission or a consumer's report is missing, or
+            one broker after another. To see which, run `kubectl --namespace=gantry-system exec deploy/gantry-scaler --
+            gantry explain {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}`.
+      - alert: GantryScalerPartMissing
+        expr: max by (namespace, exported_namespace, name) (gantry_scaler_trigger_part_missing{job="gantry"}) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is scaled without a part"
+          description: >-
+            A broker, a partition, a topic or Prometheus' storage has been missing for over an hour, and counts as empty.
+            To see which, run `kubectl --namespace=gantry-system exec deploy/gantry-scaler --
             gantry explain {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}`.
             If a broker or topic was removed on purpose, add it to the chart value config.retired.brokers or
             config.retired.topics.

@@ -194,9 +194,8 @@ class InitRun {
     for (const std::string& name : options_.groups) queries.push_back({name, topics_of(name)});
     std::vector<Result<init::GroupFacts>> all = inspect_groups(queries);
     for (std::size_t i = 0; i < all.size(); ++i) {
-      if (all[i] && all[i]->broadcasts) all[i] = fail(Errc::unimplemented, "{}", lag::kBroadcasts);
-      if (!all[i])
-        return std::unexpected(cluster_.with_remedy(in_context("group " + queries[i].group, all[i].error())));
+      if (const auto valid = all[i].and_then(&init::GroupFacts::check_shares_queues); !valid)
+        return std::unexpected(cluster_.with_remedy(in_context("group " + queries[i].group, valid.error())));
       workload_.groups.push_back({std::move(*all[i])});
     }
     return {};

@@ -10,6 +10,7 @@
 #include "controller/elections/broker_settings.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/controller_client.h"
+#include "rocketmq/gather.h"
 #include "wire/codes.h"
 
 namespace gantry::cli {
@@ -40,6 +41,17 @@ boost::asio::awaitable<bool> replica_runs(rocketmq::Cluster& cluster, const wire
                                           std::string address) {
   const auto other = co_await other_broker_at(cluster, info, std::move(name), std::move(address));
   co_return other && other->empty();
+}
+
+boost::asio::awaitable<Result<void>> confirm_master(rocketmq::Cluster& cluster, const wire::ClusterInfo& info,
+                                                    std::string name, std::string address) {
+  const auto other = co_await other_broker_at(cluster, info, name, address);
+  // The command itself reports a master that does not respond.
+  if (!other || other->empty()) co_return Result<void>{};
+  co_return fail(Errc::unavailable,
+                 "the name servers list {} as the master of {}, but {} runs there; nothing was changed; try again "
+                 "once they have dropped that address, which takes about two minutes",
+                 address, name, *other);
 }
 
 boost::asio::awaitable<std::vector<Slave>> running_slaves(std::shared_ptr<rocketmq::Cluster> cluster,
@@ -123,17 +135,14 @@ boost::asio::awaitable<Result<void>> confirm_masters(std::shared_ptr<rocketmq::C
   rocketmq::AdminQueries admin(cluster);
   const auto info = co_await admin.cluster_info();
   if (!info) co_return std::unexpected(info.error());
+  std::vector<boost::asio::awaitable<Result<void>>> checks;
   for (const auto& [name, set] : info->broker_addr_table) {
     const std::string* master = rocketmq::master_of(set);
-    if (master == nullptr || (!brokers.empty() && !brokers.contains(name))) continue;
-    // The command itself reports a master that does not respond.
-    const auto other = co_await other_broker_at(*cluster, *info, name, *master);
-    if (other && !other->empty()) {
-      co_return fail(Errc::unavailable,
-                     "the name servers list {} as the master of {}, but {} runs there; nothing was changed; try again "
-                     "once they have dropped that address, which takes about two minutes",
-                     *master, name, *other);
-    }
+    if (master != nullptr && (brokers.empty() || brokers.contains(name)))
+      checks.push_back(confirm_master(*cluster, *info, name, *master));
+  }
+  for (const Result<void>& confirmed : co_await rocketmq::gather(cluster->io(), std::move(checks))) {
+    if (!confirmed) co_return confirmed;
   }
   co_return Result<void>{};
 }

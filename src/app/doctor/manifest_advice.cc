@@ -82,7 +82,7 @@ bool advise_on_trigger_value(const TriggerPlace& place, const triggers::TriggerI
   }
   if (read.gap && read.gap->is_outage()) {
     findings.add(failed, check, read.notice,
-                 fmt::format("the workload is not scaled in until the whole lag is known; {}", kRetiredOnlyInScaler));
+                 fmt::format("the workload is not scaled in for up to an hour; {}", kRetiredOnlyInScaler));
     return false;
   }
   if (!read.notice.empty()) findings.add(warning, check, read.notice);

@@ -15,6 +15,7 @@ struct TriggerPlace {
   std::int32_t min_replicas = 0;
   std::int32_t max_replicas = 0;
   bool is_per_replica = true;  // the target is an AverageValue
+  bool is_job = false;
 };
 
 void advise_on_read_failure(const std::string& check, const Error& error, Findings& findings);

@@ -80,7 +80,6 @@ class ManifestDoctor {
         if (!is_beyond_the_reader(problem)) {
           findings_.add(State::failed, "manifest", kube::to_string(problem));
         } else {
-          formula_lines_.insert(problem.line);
           findings_.add(State::warning, "manifest",
                         fmt::format("line {}: {} is not checked", problem.line, problem.path));
         }
@@ -115,11 +114,7 @@ class ManifestDoctor {
       autoscaler.environment =
           pod_environment(manifest, target.metadata, target.pod, object.scale_target_ref.env_source_container_name);
     }
-    const auto formula = formula_lines_.lower_bound(object.line);
-    autoscaler.has_formula =
-        formula != formula_lines_.end() && std::ranges::none_of(manifest.scaled_objects, [&](const auto& other) {
-          return other.line > object.line && other.line <= *formula;
-        });
+    autoscaler.has_formula = object.formula.has_value();
     for (const kube::HpaMetric& metric : object.hpa_metrics) check_hpa_metric(object, metric);
     check_triggers(autoscaler);
     advise_on_fallback(object, findings_);
@@ -189,7 +184,8 @@ class ManifestDoctor {
           autoscaler.metadata.name + (autoscaler.triggers.size() > 1 ? fmt::format("[{}]", i) : ""),
           autoscaler.min_replicas, autoscaler.max_replicas,
           !autoscaler.is_job && !autoscaler.has_formula && trigger.metric_type != kube::Trigger::MetricType::value &&
-              (!autoscaler.is_hpa || trigger.metadata.contains("lagThreshold"))};
+              (!autoscaler.is_hpa || trigger.metadata.contains("lagThreshold")),
+          autoscaler.is_job};
       if (!gantry_source_of(trigger, autoscaler.is_hpa).empty() || trigger.source == "kafka") {
         check_trigger(autoscaler, i, place);
       } else if (trigger.type == triggers::kDefaultSource) {
@@ -312,6 +308,8 @@ class ManifestDoctor {
     if (autoscaler.object != nullptr) warn_of(place, init::risks_to_target(*autoscaler.object, trigger, definition));
     if (place.min_replicas == 0) warn_of(place, init::risks_of_skipping(definition));
     if (autoscaler.has_formula) check_formula_input(place, definition, *info);
+    if (autoscaler.has_formula && !is_of_keda)
+      warn_of(place, init::risks_without_visits(*autoscaler.object, definition));
     if (is_of_keda && !autoscaler.is_job) {
       findings_.add(State::ok, place.name + " scaler",
                     "KEDA reads this trigger; gantry init --from-scaled-object replaces it with a delay target");
@@ -339,6 +337,7 @@ class ManifestDoctor {
       findings_.add(State::failed, place.name + " options", triggers::to_string(trigger.error()));
       return std::nullopt;
     }
+    if (place.is_job) (*trigger)->set_scale([] { return triggers::Scale{triggers::Scale::Kind::jobs}; });
     const auto read = init::run_blocking(io_, (*trigger)->read(std::chrono::milliseconds(0)));
     reader.stop();
     if (!read) advise_on_read_failure(place.name + " value", read.error(), findings_);
@@ -430,7 +429,6 @@ class ManifestDoctor {
   const ManifestDoctorOptions& options_;
   const kube::Manifest* manifest_ = nullptr;
   boost::asio::io_context io_{1};
-  std::set<int> formula_lines_;                                              // where scalingModifiers stand
   std::map<std::array<std::string, 3>, KnownProcesses> rocketmq_processes_;  // by name servers, instance and user
   std::map<kafka::ConnectionSettings, KnownProcesses> kafka_processes_;
   // These four are of the current object.

@@ -4,6 +4,11 @@
 
 namespace gantry::init {
 
+Result<void> GroupFacts::check_shares_queues() const {
+  if (broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+  return {};
+}
+
 Topics GroupFacts::topic_names() const {
   Topics names;
   for (const auto& [name, topic] : topics) names.insert(name);

@@ -65,6 +65,7 @@ struct GroupFacts {
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;
 
+  Result<void> check_shares_queues() const;  // Fails for a broadcasting group, which no replica can relieve.
   Topics topic_names() const;
   std::int32_t most_queues() const;  // of one topic
   std::int32_t all_queues() const;

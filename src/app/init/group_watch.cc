@@ -73,7 +73,7 @@ std::string why_incomplete(const Readings& readings) {
 Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds at) {
   for (const auto& reading : readings) {
     facts_.broadcasts |= reading && reading->broadcasting;
-    if (facts_.broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+    if (auto shared = facts_.check_shares_queues(); !shared) return shared;
   }
   // A short watch cannot tell how many repartition records an input becomes, so it measures only the input topics.
   Readings inputs = readings;

@@ -13,7 +13,8 @@ class LiveGroup {
   // These are as in LiveCluster, but a broadcasting group is an error.
   Result<GroupFacts> inspect(Topics topics) {
     Result<GroupFacts> facts = std::move(cluster_->inspect({{group_, std::move(topics)}})[0]);
-    if (facts && facts->broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+    if (const auto valid = facts.and_then(&GroupFacts::check_shares_queues); !valid)
+      return std::unexpected(valid.error());
     return facts;
   }
   std::set<std::string> broker_addresses() { return cluster_->broker_addresses(); }

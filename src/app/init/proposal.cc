@@ -251,7 +251,7 @@ class Proposer {
     const auto is_listable = [](const std::string& name) { return name.find_first_of(",:; \n") == std::string::npos; };
     if (std::ranges::all_of(facts_.brokers, is_listable)) {
       return add("expectedBrokers", fmt::format("{}", fmt::join(facts_.brokers, ",")),
-                 "they hold the topics now; while one is missing and not retired, replicas are kept");
+                 "they hold the topics now; if one is missing, replicas are kept for an hour");
     }
     add("expectedBrokers", std::nullopt, "a broker's name has a separator in it");
     warn("without expectedBrokers, a scaler that starts during a broker's outage misses that broker's backlog");
@@ -375,7 +375,7 @@ int consumers_per_replica(const Request& request, const GroupFacts& facts) {
 }
 
 Result<void> check_request(const Request& request, const GroupFacts& facts) {
-  if (facts.broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+  if (auto shared = facts.check_shares_queues(); !shared) return shared;
   if (request.min_replicas && request.max_replicas && request.min_replicas > request.max_replicas)
     return fail(Errc::invalid_argument, "--min-replicas is above --max-replicas");
   if (request.min_replicas == 0 && request.hpa)

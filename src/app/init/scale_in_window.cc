@@ -17,7 +17,6 @@ bool scaler_times_scale_in(const std::vector<kube::Trigger>& triggers, bool has_
 }
 
 bool shorten_window(yaml::Node& behavior, std::int32_t max_replicas) {
-  constexpr std::int32_t kHpaSyncSeconds = 15;
   if (node_at(&behavior, {"scaleDown", "stabilizationWindowSeconds"}) != nullptr) return false;
   set_integer(behavior, {"scaleDown", "stabilizationWindowSeconds"}, scaling::kDelayTargetWindowSeconds);
   if (node_at(&behavior, {"scaleUp", "policies"}) != nullptr ||
@@ -28,7 +27,7 @@ bool shorten_window(yaml::Node& behavior, std::int32_t max_replicas) {
   yaml::Node& policy = policies.items.emplace_back();
   set_text(policy, {"type"}, "Pods");
   set_integer(policy, {"value"}, max_replicas);
-  set_integer(policy, {"periodSeconds"}, kHpaSyncSeconds);
+  set_integer(policy, {"periodSeconds"}, scaling::kOneStepPeriodSeconds);
   return true;
 }
 

@@ -7,6 +7,7 @@
 #include "init/scale_in_window.h"
 #include "scaling/fallback.h"
 #include "scaling/policies.h"
+#include "triggers/formula.h"
 #include "triggers/option_reader.h"
 
 namespace gantry::init {
@@ -133,6 +134,16 @@ SettingRisks risks_of_skipping(const triggers::TriggerDefinition& definition) {
   if (triggers::OptionReader(definition).boolean("scaleToZeroOnInvalidOffset") != true) return {};
   return {{"scaleToZeroOnInvalidOffset", "messages in a queue without a committed offset start no replica",
            "consumers that start at the end skip them; remove the option"}};
+}
+
+SettingRisks risks_without_visits(const kube::ScaledObject& object, const triggers::TriggerDefinition& definition) {
+  const bool has_group = definition.source == "kafka" || definition.source == triggers::kDefaultSource;
+  if (!object.formula || !has_group || idle_replicas(object) > 0) return {};
+  if (triggers::OptionReader(definition).boolean("dailyVisit") == false) return {};
+  const auto& [formula, target, activation] = *object.formula;
+  if (triggers::activating_value(formula, target, activation, object.triggers.size())) return {};
+  return {{"activationTarget", std::string(triggers::kNoVisitUnderFormula),
+           "Kafka's offsets can expire, and new subscriptions stay unseen; remove it, or set the minimum to 1"}};
 }
 
 }  // namespace gantry::init

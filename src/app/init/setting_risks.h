@@ -32,4 +32,7 @@ SettingRisks risks_of_window(const kube::ScaledObject& object);
 // Applies to a workload that scales to zero.
 SettingRisks risks_of_skipping(const triggers::TriggerDefinition& definition);
 
+// For a trigger of Gantry's scaler in an object with a formula.
+SettingRisks risks_without_visits(const kube::ScaledObject& object, const triggers::TriggerDefinition& definition);
+
 }  // namespace gantry::init

@@ -123,8 +123,8 @@ void write_behavior(YamlLines& out, std::size_t indent, const std::optional<Exis
   out.add(indent + 2, "scaleUp:",
           proposal.has_short_window ? "in one step, because the scaler plans for that"
                                     : "in one step, because each further one starts the cooperative rebalance again");
-  out.add(indent + 4,
-          fmt::format("policies: [{{type: Pods, value: {}, periodSeconds: 15}}]", proposal.max_replicas.value));
+  out.add(indent + 4, fmt::format("policies: [{{type: Pods, value: {}, periodSeconds: {}}}]",
+                                  proposal.max_replicas.value, scaling::kOneStepPeriodSeconds));
 }
 
 // `existing` is null if the object has no annotations yet.

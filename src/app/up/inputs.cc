@@ -141,6 +141,7 @@ class InputPlanner {
     input.location = fmt::format("{}:{}", file_, line_);
     input.definition = triggers::definition_of(trigger, environment_, std::move(*authentication));
     input.definition.with_details = true;
+    input.definition.object_name = owner_.name;
     input.definition.target_in_hpa = target_in_hpa;
     if (trigger.source == kKafka.source) {
       input.named_cluster = exchange_addresses(input.definition, kKafka, options_.bootstrap_servers);

@@ -172,6 +172,7 @@ awaitable<scaling::TriggerReading> Show::read_input(const Input* input, const wo
     scale.hpa = hpa;
     return scale;
   });
+  bound_.at(input)->begin_poll();
   auto read = co_await bound_.at(input)->read(kReadingMaxAge);
   if (read) co_return std::move(read->value);
   scaling::TriggerReading failed;

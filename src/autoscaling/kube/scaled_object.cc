@@ -110,11 +110,16 @@ void check_fallback(Reading& reading, const Node& node, ScaledObject& out) {
   reading.problem(line_of(node, {"fallback"}), "expected a trigger other than cpu and memory, got none");
 }
 
-void check_fallback_formula(Reading& reading, const Node& node, ScaledObject& out) {
-  if (!out.fallback || out.fallback->behavior != Behavior::formula) return;
+void note_formula(Reading& /*reading*/, const Node& node, ScaledObject& out) {
   const Node* advanced = node.find("advanced");
   const Node* modifiers = advanced != nullptr ? advanced->find("scalingModifiers") : nullptr;
-  if (modifiers != nullptr && modifiers->find("formula") != nullptr) return;
+  if (modifiers == nullptr || modifiers->find("formula") == nullptr) return;
+  const auto text_of = [&](std::string_view key) { return modifiers->find(key) ? modifiers->find(key)->text : ""; };
+  out.formula = {text_of("formula"), text_of("target"), text_of("activationTarget")};
+}
+
+void check_fallback_formula(Reading& reading, const Node& node, ScaledObject& out) {
+  if (!out.fallback || out.fallback->behavior != Behavior::formula || out.formula) return;
   Reading::Scope scope(reading, "fallback");
   reading.problem(line_of(node, {"fallback", "behavior"}),
                   "expected advanced.scalingModifiers.formula for the behavior scalingModifiers, got nothing");
@@ -136,6 +141,7 @@ const Schema<ScaledObject>& scaled_object_spec_schema() {
           .rule(check_replica_counts)
           .rule([](Reading& reading, const Node&, ScaledObject& out) { check_trigger_names(reading, out.triggers); })
           .rule(check_fallback)
+          .rule(note_formula)
           .rule(check_fallback_formula);
   return schema;
 }

@@ -78,6 +78,12 @@ struct ScaledObject {
   // A plain HorizontalPodAutoscaler (hpa.h) has these instead of triggers.
   std::vector<HpaMetric> hpa_metrics{};
 
+  // advanced.scalingModifiers, as written. The reader reports them as a problem, because Gantry cannot model them.
+  struct Formula {
+    std::string text, target, activation_target;
+  };
+  std::optional<Formula> formula{};
+
   bool is_hpa() const { return !hpa_metrics.empty(); }
   std::string_view kind() const { return is_hpa() ? "HorizontalPodAutoscaler" : "ScaledObject"; }
 };

@@ -5,6 +5,7 @@
 #include "base/words.h"
 #include "scaling/proposal.h"
 #include "triggers/delay_report.h"
+#include "triggers/formula.h"
 
 namespace gantry::scaler {
 
@@ -47,7 +48,11 @@ std::string headline_of(const TriggerRecord& record, const ObjectReplicas& repli
   std::string state = fmt::format("The value is {:.6g}", *measured);
   if (record.main_metric() == triggers::kLagMetric)
     state = fmt::format("{} {}", plural(std::llround(*measured), "message"), *measured == 1 ? "waits" : "wait");
-  if (!replicas.formula.empty()) return state + ", and KEDA's formula turns that into replicas.";
+  if (!replicas.formula.empty()) {
+    state += ", and KEDA's formula turns that into replicas.";
+    const bool needs_visits = replicas.lacks_visits && !record.consumer_group.empty();
+    return needs_visits ? fmt::format("{} {}", state, triggers::kNoVisitUnderFormula) : state;
+  }
   std::int32_t wanted = 0;
   for (const scaling::MetricSpec& spec : record.metrics)
     wanted = std::max(wanted, replicas_for(spec, record.find(spec.name)).value_or(0));

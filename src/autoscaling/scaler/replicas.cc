@@ -146,6 +146,13 @@ std::pair<std::string, std::optional<std::int64_t>> formula_of(const json::objec
           triggers::formula_threshold(formula, target)};
 }
 
+std::optional<double> activating_value_of(const json::object& spec) {
+  const json::object* modifiers = object_in(object_in(spec, "advanced"), "scalingModifiers");
+  if (modifiers == nullptr) return 1;
+  return triggers::activating_value(text_in(*modifiers, "formula"), text_in(*modifiers, "target"),
+                                    text_in(*modifiers, "activationTarget"), objects_in(&spec, "triggers").size());
+}
+
 }  // namespace
 
 template <class Kept>
@@ -183,6 +190,7 @@ void Replicas::put_scaled_object(const json::object& object) {
     to.max = count_in(spec, "maxReplicaCount").value_or(100);
     to.polling_interval_s = count_in(spec, "pollingInterval").value_or(to.polling_interval_s);
     std::tie(to.formula, to.formula_threshold) = formula_of(*spec);
+    if (!to.formula.empty()) to.activating_value = activating_value_of(*spec);
     to.scale_kind = to.formula.empty() ? scale_kind_of(spec) : triggers::Scale::Kind::opaque;
     to.names_scaler = std::ranges::any_of(objects_in(spec, "triggers"), [&](const json::object* trigger) {
       const json::object* options = object_in(*trigger, "metadata");
@@ -304,6 +312,7 @@ triggers::Scale Replicas::scale_of(const std::string& namespace_, const std::str
   if (object == scaled_objects_.kept.end())
     return unknown_.empty() ? triggers::Scale{triggers::Scale::Kind::jobs} : triggers::Scale();
   triggers::Scale scale{object->second.scale_kind};
+  scale.activating_value = object->second.activating_value;
   if (const auto size = workload_of(namespace_, name); size && unknown_.empty()) scale.replicas = size->desired;
   const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
   if (hpa != hpas_.kept.end()) scale.tolerance = hpa->second.tolerance;
@@ -378,6 +387,7 @@ ObjectReplicas Replicas::find(const std::string& namespace_, const std::string& 
   found.paused = scaled.paused;
   found.fallback = scaled.fallback;
   found.formula = scaled.formula;
+  found.lacks_visits = !scaled.activating_value && scaled.min == 0;
   if (lacks_metric(namespace_, scaled)) {
     found.problem =
         "The HPA has lost the lag metric, and scales by cpu or memory alone. KEDA drops it when it cannot reach the "

@@ -31,6 +31,7 @@ struct ObjectReplicas {
   std::string observed{};  // set if the object is only observed; `desired` is then what it would choose
   std::optional<Comparison> comparison{};  // the figures of `observed`
   std::string formula{};                   // scalingModifiers, as "(orders + refunds) / 300"
+  bool lacks_visits = false;               // It can reach zero, and no visit can pass its formula's activation.
 };
 
 // A ScaledObject that has a trigger with this scaler's address.
@@ -113,6 +114,7 @@ class Replicas {
     ObjectIdentity identity;
     std::string hpa, problem, target, formula;
     std::optional<std::int64_t> formula_threshold;
+    std::optional<double> activating_value = 1;
     bool paused = false, fallback = false;
     bool names_scaler = false;
     triggers::Scale::Kind scale_kind = triggers::Scale::Kind::per_replica;

@@ -210,10 +210,12 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
   }
   record->reading.reset();
   record->missing.reset();
+  record->lacks_part = false;
   const bool had_notice = !std::exchange(record->notice, {}).empty();
   if (read != nullptr && *read) {
     record->reading = (*read)->value;
     if ((*read)->gap) record->missing = (*read)->gap->kind;
+    record->lacks_part = (*read)->lacks_part;
     if (trigger != nullptr) record->notice = notice_of(*trigger, **read);
   }
   error = reason_of(read, std::move(error));

@@ -65,6 +65,7 @@ struct TriggerRecord {
   std::uint32_t streams = 0;  // StreamIsActive that are open: one, and two while KEDA changes over
   std::deque<Sample> history;
   std::optional<lag::Gap::Kind> missing{};  // set if the last reading was a lower bound
+  bool lacks_part = false;  // It left out a part that was lost over an hour ago
   bool predates_edit = false;  // It failed, its object has since got a new trigger, and it has not been polled again.
 
   // The metric that is charted and sorted by.

@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include "kube_api/access.h"
+#include "net/destinations.h"
 #include "net/clock.h"
 #include "rocketmq/identity.h"
 #include "scaler/metrics_readers.h"
@@ -37,6 +38,9 @@ Result<void> Scaler::begin() {
   const Settings& settings = config_.settings;
   if (auto checked = check_config(config_); !checked) return checked;
   for (const std::string& sentence : without_effect(config_)) spdlog::warn("scaler: {}", sentence);
+  std::set<std::string> allowed;
+  for (const auto& [name, source] : settings.sources) allowed.insert_range(source.allowed_addresses);
+  net::set_destination_rule(net::link_local_rule(allowed));
   questions_ = std::make_shared<Questions>();
   questions_->objects = std::make_shared<ScaledObjects>();
   questions_->reader = std::make_shared<triggers::TriggerReader>(

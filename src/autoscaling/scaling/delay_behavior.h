@@ -12,6 +12,8 @@ namespace gantry::scaling {
 // anyway. But within its tolerance the HPA proposes the pods that exist, whatever the trigger asks for, and in a rollout
 // one can be missing at several syncs in a row.
 inline constexpr int32_t kDelayTargetWindowSeconds = 60;
+// The period of its scale-up policy, which allows a step of any size at each of the HPA's syncs.
+inline constexpr auto kOneStepPeriodSeconds = static_cast<int32_t>(HpaTiming::kDefaultPeriodSeconds);
 
 inline HpaTiming timing_of(const ScaledObjectSpec& spec) {
   return {.window_s = static_cast<double>(spec.scale_down.stabilization_window_s),
@@ -22,7 +24,7 @@ inline HpaTiming timing_of(const ScaledObjectSpec& spec) {
 inline void use_delay_behavior(ScaledObjectSpec& spec) {
   spec.has_behavior = true;
   spec.scale_down.stabilization_window_s = kDelayTargetWindowSeconds;
-  spec.scale_up.policies = {{PolicyType::pods, spec.max_replica_count, 15}};
+  spec.scale_up.policies = {{PolicyType::pods, spec.max_replica_count, kOneStepPeriodSeconds}};
 }
 
 }  // namespace gantry::scaling

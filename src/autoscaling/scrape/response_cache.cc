@@ -33,6 +33,7 @@ class ResponseCache::Request {
   Request& operator=(const Request&) = delete;
 
   boost::asio::awaitable<void> run(std::string url, http::GetOptions options) {
+    options.checks_destination = true;  // A trigger names the URL.
     result_ = co_await http::get(std::move(url), std::move(options));
   }
 

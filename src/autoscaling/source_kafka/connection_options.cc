@@ -130,6 +130,7 @@ Result<kafka::ConnectionSettings> apply_named_credentials(const ConnectionOption
   kafka::ConnectionSettings base = *properties ? (*properties)->settings : kafka::ConnectionSettings();
   base.bootstrap_servers = options.settings.bootstrap_servers;
   base.aws.region = options.settings.aws.region;
+  base.checks_token_endpoint = options.settings.checks_token_endpoint;
   auto of_operator = with_options(base, {.source = definition.source, .authentication = parameters});
   if (!of_operator || *properties) return of_operator;
 
@@ -166,6 +167,7 @@ ConnectionOptions read_connection_options(triggers::OptionReader& reader, bool t
   read_security_options(reader, settings);
   if (const auto address = address_of_url(settings.token_endpoint)) {
     options.addresses.push_back(*address);
+    settings.checks_token_endpoint = !trusted;
   } else if (!settings.token_endpoint.empty()) {
     reader.expected("oauthTokenEndpointUri", "an http:// or https:// URL");
   }

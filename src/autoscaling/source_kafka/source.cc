@@ -10,11 +10,17 @@
 #include "source_kafka/trigger_value.h"
 #include "source_kafka/user_pool.h"
 #include "triggers/known_parts.h"
+#include "triggers/lost_parts.h"
 #include "triggers/named_topics.h"
+#include "triggers/topic_owners.h"
 #include "triggers/visits.h"
 
 namespace gantry::source_kafka {
 namespace {
+
+constexpr std::string_view kEndlessJobsNotice =
+    "one job after another runs until every partition has a commit; set offsetResetPolicy and the consumers' "
+    "auto.offset.reset to earliest";
 
 class KafkaSource : public triggers::Source, public std::enable_shared_from_this<KafkaSource> {
  public:
@@ -65,6 +71,8 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
   }
 
   triggers::NamedTopics& named_topics() { return named_topics_; }
+  triggers::TopicOwners& topic_owners() { return topic_owners_; }
+  triggers::LostParts& lost_parts() { return lost_parts_; }
   CommitTiming& timing() { return *timing_; }
   const triggers::SourceSettings& settings() const { return context_.settings; }
 
@@ -76,6 +84,8 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
   std::map<std::pair<std::string, std::vector<std::string>>, std::shared_ptr<scrape::BusyWatch>> busy_watches_;
   std::shared_ptr<CommitTiming> timing_ = std::make_shared<CommitTiming>(context_.io);
   triggers::NamedTopics named_topics_;
+  triggers::TopicOwners topic_owners_;
+  triggers::LostParts lost_parts_;
   bool stopped_ = false;
 };
 
@@ -109,12 +119,20 @@ void count_hosts(const kafka::GroupLag& group, triggers::TriggerRead& read) {
   }
 }
 
+bool has_members_in(const kafka::GroupLag& group, const std::set<std::string>& topics) {
+  const auto is_named = [&](const kafka::TopicPartition& partition) { return topics.contains(partition.topic); };
+  return group.description && std::ranges::any_of(group.description->members, [&](const kafka::GroupMember& member) {
+           return std::ranges::any_of(member.assignment, is_named);
+         });
+}
+
 class KafkaTrigger : public triggers::Trigger {
  public:
   KafkaTrigger(std::shared_ptr<KafkaSource> source, triggers::TriggerDefinition definition, TriggerOptions options)
       : Trigger(to_trigger_info(options)),
         source_(std::move(source)),
         definition_(std::move(definition)),
+        key_(triggers::hash_of(definition_)),
         options_(std::move(options)) {}
 
   boost::asio::awaitable<Result<triggers::TriggerRead>> read(std::chrono::milliseconds max_age) override {
@@ -122,6 +140,8 @@ class KafkaTrigger : public triggers::Trigger {
     if (!cluster) co_return std::unexpected(cluster.error());
     if (workload_) (*cluster)->set_workload(options_.query, *workload_);
     const SharedReading reading = co_await (*cluster)->read(options_.query, max_age);
+    options_.starts_jobs =
+        reading && awaits_first_commit((*reading)->group) && scale().kind == triggers::Scale::Kind::jobs;
     triggers::TriggerRead read = to_trigger_read(reading);
     if (!reading) co_return read;
     if (const auto watch = definition_.with_details ? start_scrape() : nullptr) {
@@ -135,11 +155,11 @@ class KafkaTrigger : public triggers::Trigger {
       }
     }
     add_missing_topics((*reading)->group, read);
-    if (!definition_.is_read_once)
-      triggers::keep_replica_for(unnamed_backlogs(**cluster, (*reading)->group), info(), read);
+    source_->lost_parts().expire(key_, read, kafka::Clock::now());
+    add_doubts(**cluster, (*reading)->group, read);
     // Nodes can hide their pods' addresses from the brokers, so these count only until a new HPA shows the size.
     const bool needs_size = read.gap || definition_.with_details;
-    if (needs_size && find_scale_ && find_scale_().awaits_hpa) count_hosts((*reading)->group, read);
+    if (needs_size && scale().awaits_hpa) count_hosts((*reading)->group, read);
     co_return read;
   }
 
@@ -159,6 +179,8 @@ class KafkaTrigger : public triggers::Trigger {
   void set_scale(const std::function<triggers::Scale()>& find) override { find_scale_ = find; }
 
  private:
+  triggers::Scale scale() const { return find_scale_ ? find_scale_() : triggers::Scale(); }
+
   triggers::TriggerRead to_trigger_read(const SharedReading& reading) const {
     triggers::TriggerRead read;
     if (!reading) {
@@ -194,25 +216,76 @@ class KafkaTrigger : public triggers::Trigger {
       read.value = trigger_value(options_, **reading, source_->settings().persistent_after, Offline::left_out);
     if (is_one_too_low && read.notice.empty()) read.notice = kafka::kLowCommitAdvice;
     if (std::string notice = commit_notice(group); !notice.empty()) read.notice = std::move(notice);
-    read.keeps_replica = expiring_commit(options_, group);
-    if (group.offsets_retention) read.visit_period = std::min(triggers::kDailyVisit, *group.offsets_retention / 3);
+    if (options_.starts_jobs) read.notice = kEndlessJobsNotice;
     return read;
   }
 
-  // The topics that the group consumes beside the trigger's, and that would keep a replica.
-  std::set<std::string> unnamed_backlogs(ClusterReadings& cluster, const kafka::GroupLag& group) const {
+  // Adds the visits, and the doubts that keep a replica.
+  void add_doubts(ClusterReadings& cluster, const kafka::GroupLag& group, triggers::TriggerRead& read) const {
+    const bool has_members = has_members_in(group, group.topics());
+    if (group.offsets_retention) {
+      read.visits = {.period = std::min(triggers::kDailyVisit, *group.offsets_retention / 3),
+                     .has_members = has_members,
+                     .includes_jobs = true};
+    }
+    const OtherTopics others = other_topics(group, read.visits ? read.visits->period : triggers::kDailyVisit);
+    read.keeps_replica = expiring_commit(options_, group, others.is_shared);
+    // The members of another workload keep the offsets too, and a replica of a standby would take their records.
+    if (!read.keeps_replica.empty() && has_members && scale().replicas == 0) read.keeps_replica.clear();
+    if (read.notice.empty() && !read.keeps_replica.empty()) read.notice = expiry_notice(group);
+    if (!definition_.is_read_once) keep_replica_for_unnamed(cluster, group, others.own, read);
+  }
+
+  // The topics that the group consumes beside the trigger's.
+  struct OtherTopics {
+    std::set<std::string> own;  // They may be this workload's.
+    bool is_shared = false;     // One is another workload's.
+  };
+
+  OtherTopics other_topics(const kafka::GroupLag& group, std::chrono::milliseconds visit_period) const {
+    using triggers::TopicOwners;
+    const std::set<std::string> named = group.topics();
+    // The owner must show between two visits.
+    const auto patience = std::min<std::chrono::milliseconds>(TopicOwners::kMembershipEndsAfter, visit_period / 4);
+    OtherTopics others;
+    for (const std::string& topic : group.assigned_topics) {
+      if (named.contains(topic)) continue;
+      const bool has_replicas = scale().replicas > 0 || has_members_in(group, named);
+      const TopicOwners::Reading seen{has_replicas, has_members_in(group, {topic}), patience};
+      const auto verdict = source_->topic_owners().update(key_, topic, seen, kafka::Clock::now());
+      others.is_shared |= verdict.is_foreign && seen.has_members;
+      if (verdict.needs_replica) others.own.insert(topic);
+    }
+    return others;
+  }
+
+  // Empty if a member keeps the offsets. A job does not stay, and consumers that call assign() are no members.
+  std::string expiry_notice(const kafka::GroupLag& group) const {
+    const bool is_simple = group.description && group.description->is_simple;
+    if (!is_simple && scale().kind != triggers::Scale::Kind::jobs) return {};
+    return "only a commit renews this group's offsets, so they expire unless the consumers commit without a new "
+           "record, "
+           "as Java's automatic commit does; otherwise raise the brokers' offsets.retention.minutes";
+  }
+
+  void keep_replica_for_unnamed(ClusterReadings& cluster, const kafka::GroupLag& group,
+                                const std::set<std::string>& own_topics, triggers::TriggerRead& read) const {
     const triggers::NamedTopics::Reader reader{info(), definition_.object_namespace, definition_.is_observed};
     const auto unnamed =
         source_->named_topics().unnamed(reader, group.topics(), group.assigned_topics, kafka::Clock::now());
     std::set<std::string> backlogs;
+    bool lacks_commit = false;
     for (const std::string& topic : unnamed) {
+      if (!own_topics.contains(topic)) continue;
       const TriggerOptions options = options_.for_unnamed_topic(topic);
       const auto reading = cluster.poll(options.query, triggers::kUnnamedTopicMaxAge);
       if (!reading) continue;
-      if (trigger_value(options, *reading).active == true || !expiring_commit(options, reading->group).empty())
-        backlogs.insert(topic);
+      if (trigger_value(options, *reading).active != true && expiring_commit(options, reading->group).empty()) continue;
+      backlogs.insert(topic);
+      lacks_commit |= awaits_first_commit(reading->group);
     }
-    return backlogs;
+    triggers::keep_replica_for(backlogs, info(), read,
+                               lacks_commit ? " (without a commit, under offsetResetPolicy latest)" : "");
   }
 
   // Those that are not retired.
@@ -279,6 +352,7 @@ class KafkaTrigger : public triggers::Trigger {
 
   std::shared_ptr<KafkaSource> source_;
   triggers::TriggerDefinition definition_;
+  std::size_t key_;
   TriggerOptions options_;
   std::optional<scaling::WorkloadSize> workload_;
   std::function<triggers::Scale()> find_scale_;

@@ -30,6 +30,7 @@ struct TriggerOptions {
   bool allow_idle_consumers = false;
   bool exclude_persistent_lag = false;
   bool scale_to_zero_on_invalid_offset = false;
+  bool starts_jobs = false;  // Then all partitions without a commit count 1 together, so that one job runs at a time.
   bool limit_to_partitions_with_lag = false;
   bool ensure_even_distribution = false;
 

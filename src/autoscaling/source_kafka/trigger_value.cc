@@ -91,6 +91,7 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
   if (totals.partitions == 0 && !reading.group.partitions.empty())
     totals.lag_unknown = "partitionLimitation matches no partition of the topic";
   if (has_no_topics(reading.group) && !options.scale_to_zero_on_invalid_offset) totals.keep_alive = 1;
+  if (options.starts_jobs) totals.keep_alive = std::min(totals.keep_alive, 1.0);
   return totals;
 }
 
@@ -204,7 +205,12 @@ std::string commit_notice(const kafka::GroupLag& group) {
   return fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);
 }
 
-std::string expiring_commit(const TriggerOptions& options, const kafka::GroupLag& group) {
+bool awaits_first_commit(const kafka::GroupLag& group) {
+  return std::ranges::any_of(group.partitions, needs_a_consumer);
+}
+
+std::string expiring_commit(const TriggerOptions& options, const kafka::GroupLag& group, bool is_shared) {
+  if (!group.expires_by_commit && !is_shared) return {};
   for (const kafka::PartitionLag& one : group.partitions) {
     if (!one.commit_may_expire || !options.covers(one.partition.id)) continue;
     return fmt::format("without a member, the offset of {} partition {} could expire (dailyVisit)", one.partition.topic,

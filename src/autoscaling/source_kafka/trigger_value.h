@@ -21,8 +21,12 @@ scaling::TriggerReading unknown_value(const TriggerOptions& options, const std::
 // Why the group's commits do not show its lag, or an empty string.
 std::string commit_notice(const kafka::GroupLag& group);
 
+// Whether a partition counts 1, because a later consumer would skip its records.
+bool awaits_first_commit(const kafka::GroupLag& group);
+
 // Why a member must stay to keep the group's offsets, or an empty string. See kafka/reader/offset_expiry.h.
-std::string expiring_commit(const TriggerOptions& options, const kafka::GroupLag& group);
+// `is_shared`: another workload keeps the group from being empty.
+std::string expiring_commit(const TriggerOptions& options, const kafka::GroupLag& group, bool is_shared = false);
 
 // The partitions that the trigger covers. Those that are between two commits have their lag and age of the last one.
 kafka::GroupLag settled_lag(const TriggerOptions& options, const TrackedLag& reading);

@@ -1,9 +1,11 @@
 #include "source_prometheus/active_queries.h"
 
+#include <algorithm>
 #include <boost/container_hash/hash.hpp>
 #include <cmath>
 
 #include "base/sweep.h"
+#include "triggers/source.h"
 
 namespace gantry::source_prometheus {
 namespace {
@@ -30,23 +32,33 @@ bool ActiveQueries::holds(std::size_t key, const Options& options, const Result<
                           const std::function<triggers::Scale()>& find_scale, TimePoint now) {
   if (!options.holds_after_activity) return false;
   if (result && *result) {
-    note(key, options, *result, now);
+    note(key, options, Sample{**result}, now);
     return false;
   }
   if (!knows(key, now)) return false;
   Query& query = queries_.at(key);
-  if (query.is_active && result && !has_size_to_keep(find_scale)) return false;
-  query.read_at = now;  // Also for a failed query: a server that returns from an outage has no recent samples.
-  return query.is_active && result.has_value();
+  query.read_at = now;
+  if (!(now < query.held_until)) return false;
+  if (!result) query.held_until = std::max(*query.held_until, now + kAfterOutage);
+  return result && has_size_to_keep(find_scale);
 }
 
 bool ActiveQueries::needs_history(std::size_t key, const Options& options, const Result<std::optional<double>>& result,
                                   const std::function<triggers::Scale()>& find_scale, TimePoint now) const {
-  return options.holds_after_activity && result && !*result && !knows(key, now) && has_size_to_keep(find_scale);
+  if (!options.holds_after_activity || !result || *result) return false;
+  const bool is_unknown = !knows(key, now) || (queries_.at(key).lacks_history && now < queries_.at(key).held_until);
+  return is_unknown && has_size_to_keep(find_scale);
 }
 
-void ActiveQueries::note_history(std::size_t key, const Options& options, std::optional<double> last, TimePoint now) {
-  if (!knows(key, now)) note(key, options, last, now);
+void ActiveQueries::note_history(std::size_t key, const Options& options, const Result<std::optional<Sample>>& last,
+                                 TimePoint now) {
+  const bool is_known = knows(key, now);
+  if (is_known && !queries_.at(key).lacks_history) return;
+  if (last) {
+    note(key, options, *last, now);
+  } else if (!is_known) {
+    note(key, options, std::nullopt, now) = {now, now + triggers::kHoldForEvidence, true};
+  }
 }
 
 bool ActiveQueries::knows(std::size_t key, TimePoint now) const {
@@ -54,9 +66,13 @@ bool ActiveQueries::knows(std::size_t key, TimePoint now) const {
   return found != queries_.end() && !found->second.is_forgotten(now);
 }
 
-void ActiveQueries::note(std::size_t key, const Options& options, std::optional<double> value, TimePoint now) {
+ActiveQueries::Query& ActiveQueries::note(std::size_t key, const Options& options, std::optional<Sample> last,
+                                          TimePoint now) {
   sweep_before_insert(queries_, key, [now](const Query& query) { return query.is_forgotten(now); });
-  queries_[key] = {now, value && std::isfinite(*value) && *value > options.activation_threshold};
+  Query& query = queries_[key] = {now};
+  if (last && std::isfinite(last->value) && last->value > options.activation_threshold)
+    query.held_until = now - last->age + triggers::kHoldForEvidence;
+  return query;
 }
 
 }  // namespace gantry::source_prometheus

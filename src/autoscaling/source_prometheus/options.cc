@@ -158,6 +158,7 @@ triggers::Parsed<Options> parse_options(const triggers::TriggerDefinition& defin
   const std::optional<bool> ignores_nulls = reader.boolean("ignoreNullValues");
   options.ignore_null_values = ignores_nulls.value_or(!definition.target_in_hpa);
   options.holds_after_activity = !ignores_nulls.has_value() && !definition.target_in_hpa && !definition.is_kedas_type;
+  options.bounds_partial_values = !definition.is_kedas_type;
   options.timeout = read_timeout(reader);
   options.credentials = reader.text("credentials").value_or("");
   const std::set<std::string> modes = read_auth_modes(reader, options);

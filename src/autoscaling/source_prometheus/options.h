@@ -29,8 +29,9 @@ struct Options {
   double threshold = 1;
   double activation_threshold = 0;
   bool ignore_null_values = true;
-  bool holds_after_activity = false;  // An empty result that follows an active value is unknown, not 0.
-  std::string credentials;            // the name of credentials that still have to be applied; empty: none
+  bool holds_after_activity = false;   // An empty result that follows an active value is unknown, not 0.
+  bool bounds_partial_values = false;  // KEDA's own trigger takes a partial response for the whole.
+  std::string credentials;             // the name of credentials that still have to be applied; empty: none
 };
 
 triggers::Parsed<Options> parse_options(const triggers::TriggerDefinition& definition);

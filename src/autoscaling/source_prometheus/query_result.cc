@@ -28,6 +28,16 @@ std::unexpected<Error> query_failure(int status, const json::value& document, Fa
   return fail(Errc::unavailable, "the query failed: {}", reason);
 }
 
+// Empty if there is none. Prometheus' remarks on the query itself begin with "PromQL".
+std::string storage_warning(const json::value& document) {
+  for (const json::value& warning : items_in(document, "warnings")) {
+    const std::string_view text = json_string(warning);
+    if (!text.empty() && !text.starts_with("PromQL"))
+      return fmt::format("the server warns: {:?}", text.substr(0, kQuotedErrorBytesMax));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<json::value> parse_query_response(int status, std::string_view body, FailureAdvice advice) {
@@ -66,7 +76,7 @@ Result<std::optional<double>> parse_query_result(int status, std::string_view bo
 triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result, bool is_held) {
   constexpr std::string_view kNoValue = "the query's result is empty, NaN or infinite";
   constexpr std::string_view kHeld =
-      "the query's series disappeared while the trigger was active, so the size is kept until it returns; if that "
+      "the query's series disappeared while the trigger was active, so the size is kept for up to an hour; if that "
       "means no load, set ignoreNullValues: \"true\"";
   triggers::TriggerRead read;
   scaling::MetricReading& metric = read.value.metrics.emplace_back();
@@ -95,19 +105,17 @@ void note_partial_response(const Options& options, std::string_view body, trigge
   if (!read.value.metrics.front().value || (!body.contains("\"warnings\"") && !body.contains("\"isPartial\""))) return;
   boost::system::error_code invalid;
   const json::value document = json::parse(body, invalid);
-  const json::value* partial = document.find_pointer("/isPartial", invalid);
-  if (partial == nullptr || *partial != true) {
-    const std::string warning(json_string(value_at(document, "/warnings/0")).substr(0, kQuotedErrorBytesMax));
-    if (!warning.empty())
-      read.notice = fmt::format("the value may be too low, because the server warns: {:?}", warning);
-  } else if (options.ignore_null_values) {
-    read.notice =
-        "the response is partial, so the value may be too low (ignoreNullValues: \"false\" makes it an error)";
-  } else {
+  const bool is_partial = value_at(document, "/isPartial") == true;
+  if (is_partial && !options.ignore_null_values) {
     read.value.metrics.front().value =
         std::unexpected(fmt::format("Prometheus at {}: the response is partial", options.address));
     if (read.value.active == false) read.value.active.reset();
+    return;
   }
+  const std::string reason = is_partial ? "the response is partial" : storage_warning(document);
+  if (reason.empty()) return;
+  read.notice = "the value may be too low, because " + reason;
+  if (options.bounds_partial_values) read.gap = lag::Gap{lag::Gap::Kind::storage, reason};
 }
 
 }  // namespace gantry::source_prometheus

@@ -28,7 +28,7 @@ triggers::TriggerRead reading_of(const Options& options, const Result<std::optio
                                  bool is_held = false);
 
 // Adds what a successful response says of its own completeness. Thanos reports a failed store as a warning, and
-// VictoriaMetrics as isPartial.
+// VictoriaMetrics as isPartial. The value is then a lower bound.
 void note_partial_response(const Options& options, std::string_view body, triggers::TriggerRead& read);
 
 }  // namespace gantry::source_prometheus

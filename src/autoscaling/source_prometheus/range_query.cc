@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/json/value_to.hpp>
+#include <cmath>
 
 #include "base/json_members.h"
 #include "base/letter_case.h"
@@ -55,7 +56,7 @@ Result<void> RangeResponse::pass_series_to(const SeriesSink& sink) const {
   return {};
 }
 
-std::optional<double> RangeResponse::last_value() const {
+std::optional<RangeResponse::Point> RangeResponse::last_point() const {
   std::optional<double> last;
   double last_at = 0;
   for (const boost::json::value& series : document.at_pointer("/data/result").get_array()) {
@@ -66,7 +67,7 @@ std::optional<double> RangeResponse::last_value() const {
     last_at = *at;
     last = prometheus::parse_sample_value(json_string(value_at(samples.back(), "/1")));
   }
-  return last;
+  return last.transform([&](double value) { return Point{std::llround(last_at * 1'000), value}; });
 }
 
 Result<RangeResponse> parse_range_response(int status, std::string_view body) {

@@ -31,8 +31,12 @@ struct RangeResponse {
 
   Result<void> pass_series_to(const SeriesSink& sink) const;
 
+  struct Point {
+    std::int64_t at_ms = 0;  // Unix time
+    double value = 0;
+  };
   // The newest value of any series. Empty if there is none, or if it is no number.
-  std::optional<double> last_value() const;
+  std::optional<Point> last_point() const;
 };
 
 // Errors: unavailable if the same request may succeed later, resource_exhausted if a shorter range may, and

@@ -7,6 +7,7 @@
 #include "source_prometheus/query_result.h"
 #include "source_prometheus/range_query.h"
 #include "source_prometheus/tls_context.h"
+#include "triggers/lost_parts.h"
 
 namespace gantry::source_prometheus {
 namespace {
@@ -81,24 +82,28 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
       result = std::unexpected(response.error());
     }
     if (active_.needs_history(key, options, result, find_scale, std::chrono::steady_clock::now())) {
-      const std::optional<double> last = co_await last_value(options, std::move(request));
+      const auto last = co_await last_sample(options, std::move(request));
       active_.note_history(key, options, last, std::chrono::steady_clock::now());
     }
     const bool is_held = active_.holds(key, options, result, find_scale, std::chrono::steady_clock::now());
     triggers::TriggerRead read = reading_of(options, result, is_held);
     if (response) note_partial_response(options, (*response)->body, read);
+    lost_parts_.expire(key, read, std::chrono::steady_clock::now());
     co_return read;
   }
 
  private:
-  // Empty also if the query fails, so that a server without range queries can still scale a workload to zero.
-  awaitable<std::optional<double>> last_value(Options options, http::GetOptions request) {
+  // Only a temporary failure is an error, so that a server without range queries can still scale a workload to zero.
+  awaitable<Result<std::optional<ActiveQueries::Sample>>> last_sample(Options options, http::GetOptions request) {
     const std::int64_t now_ms = net::unix_now_ms();
-    const TimeRange range{now_ms - milliseconds(ActiveQueries::kKeptFor).count(), now_ms, kHistoryStep.count()};
+    const TimeRange range{now_ms - milliseconds(triggers::kHoldForEvidence).count(), now_ms, kHistoryStep.count()};
     const auto response = co_await responses_->get(range_url(options, range), std::move(request), kQueryIntervalMin);
-    if (!response) co_return std::nullopt;
+    if (!response) co_return std::unexpected(response.error());
     const auto history = parse_range_response((*response)->status, (*response)->body);
-    co_return history ? history->last_value() : std::nullopt;
+    if (!history && history.error().code == Errc::unavailable) co_return std::unexpected(history.error());
+    const auto last = history ? history->last_point() : std::nullopt;
+    if (!last) co_return std::nullopt;
+    co_return ActiveQueries::Sample{last->value, milliseconds(std::max<std::int64_t>(0, now_ms - last->at_ms))};
   }
 
   // Contexts are cached because only requests with the same one share a response.
@@ -115,6 +120,7 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
   std::shared_ptr<scrape::ResponseCache> responses_;
   std::map<TlsOptions, std::shared_ptr<net::TlsContext>> tls_contexts_;
   ActiveQueries active_;
+  triggers::LostParts lost_parts_;
 };
 
 class PrometheusTrigger : public triggers::Trigger {

@@ -44,6 +44,7 @@ struct RocketmqTriggerMetadata {
   bool limit_to_queues_with_lag = false;
   bool exclude_persistent_lag = false;
   bool scale_to_zero_on_invalid_offset = false;
+  bool starts_jobs = false;  // Then the queues without a commit count 1 together, so that one job runs at a time.
   bool ensure_even_distribution_of_queues = false;
   bool tls = false;
   bool acl = false;         // authMode: acl

@@ -6,9 +6,11 @@
 #include "source_rocketmq/cluster_pool.h"
 #include "source_rocketmq/rocketmq_trigger.h"
 #include "source_rocketmq/trigger_value.h"
+#include "source_rocketmq/visit_facts.h"
 #include "triggers/known_parts.h"
+#include "triggers/lost_parts.h"
 #include "triggers/named_topics.h"
-#include "triggers/visits.h"
+#include "triggers/topic_owners.h"
 
 namespace gantry::source_rocketmq {
 namespace {
@@ -66,11 +68,15 @@ class RocketmqSource : public triggers::Source, public std::enable_shared_from_t
   boost::asio::io_context& io() const { return io_; }
   const std::set<std::string>& retired_topics() const { return retired_topics_; }
   triggers::NamedTopics& named_topics() { return named_topics_; }
+  triggers::TopicOwners& topic_owners() { return topic_owners_; }
+  triggers::LostParts& lost_parts() { return lost_parts_; }
 
  private:
   boost::asio::io_context& io_;
   std::set<std::string> retired_topics_;
   triggers::NamedTopics named_topics_;
+  triggers::TopicOwners topic_owners_;
+  triggers::LostParts lost_parts_;
 };
 
 class RocketmqTrigger : public triggers::Trigger {
@@ -80,6 +86,7 @@ class RocketmqTrigger : public triggers::Trigger {
       : Trigger(info_of(options)),
         source_(std::move(source)),
         options_(std::move(options)),
+        key_(triggers::hash_of(definition)),
         with_details_(definition.with_details),
         is_observed_(definition.is_observed),
         is_read_once_(definition.is_read_once) {}
@@ -102,8 +109,14 @@ class RocketmqTrigger : public triggers::Trigger {
       result.readings = co_await rocketmq::gather(source_->io(), std::move(reads));
     }
     settle_missing_topics(result.readings);
+    options_.starts_jobs =
+        awaits_first_commit(options_, result.readings) && scale().kind == triggers::Scale::Kind::jobs;
     result.value = trigger_value(options_, result.readings);
     result.gap = gap_of(options_, result.readings);
+    if (source_->lost_parts().expire(key_, result, std::chrono::steady_clock::now())) {
+      result.value = trigger_value(options_, result.readings);
+      result.gap = gap_of(options_, result.readings);
+    }
     if (result.gap && result.gap->is_outage()) {
       scaling::TriggerReading known = trigger_value(options_, triggers::known_parts(result.readings));
       if (known.metrics.front().value) result.value = std::move(known);
@@ -114,7 +127,7 @@ class RocketmqTrigger : public triggers::Trigger {
         result.keeps_replica = "POP consumers that report nothing may be at work";
     }
     if (!is_read_once_) triggers::keep_replica_for(unnamed_backlogs(*cluster->lag, result), info(), result);
-    if (options_.daily_visit) result.visit_period = triggers::kDailyVisit;
+    if (options_.daily_visit) result.visits = visit_facts_of(result, cluster->cluster, info().subscriptions.front());
     co_return result;
   }
 
@@ -149,8 +162,12 @@ class RocketmqTrigger : public triggers::Trigger {
     co_return co_await cluster->arrivals->wait(std::move(subscriptions), at_most);
   }
 
+  void set_scale(const std::function<triggers::Scale()>& find) override { find_scale_ = find; }
+
  private:
-  // The topics that the group consumes beside the trigger's, and that would activate it.
+  triggers::Scale scale() const { return find_scale_ ? find_scale_() : triggers::Scale(); }
+
+  // The topics that the workload consumes beside the trigger's, and that would activate it.
   std::set<std::string> unnamed_backlogs(triggers::LagCache& cache, const triggers::TriggerRead& read) const {
     std::set<std::string> counted, consumed, backlogs;
     for (const triggers::Subscription& subscription : info().subscriptions) counted.insert(subscription.topic);
@@ -162,6 +179,9 @@ class RocketmqTrigger : public triggers::Trigger {
     for (const std::string& topic : source_->named_topics().unnamed(reader, counted, std::move(consumed), now)) {
       const auto reading = cache.poll(unnamed_topic_query(options_, topic), triggers::kUnnamedTopicMaxAge);
       if (!reading || !*reading) continue;
+      const bool has_replicas = scale().replicas > 0 || std::ranges::any_of(read.readings, has_members);
+      if (!source_->topic_owners().update(key_, topic, {has_replicas, has_members(*reading)}, now).needs_replica)
+        continue;
       if ((*reading)->may_hold_messages || trigger_value(options_, {*reading}).active == true) backlogs.insert(topic);
     }
     return backlogs;
@@ -184,6 +204,8 @@ class RocketmqTrigger : public triggers::Trigger {
 
   std::shared_ptr<RocketmqSource> source_;
   RocketmqTriggerMetadata options_;
+  std::size_t key_;
+  std::function<triggers::Scale()> find_scale_;
   bool with_details_;
   bool is_observed_;
   bool is_read_once_;

@@ -80,11 +80,11 @@ void count_uncommitted(const RocketmqTriggerMetadata& trigger, const lag::LagRea
                     "(scaleToZeroOnInvalidOffset: \"true\")",
                     plural(queues, "queue")));
   } else if (fresh > 0) {
-    messages.add(fresh);
-    messages.fresh_queues = fresh;
+    messages.fresh_queues = trigger.starts_jobs ? 1 : fresh;
+    messages.add(messages.fresh_queues);
     const bool latest = trigger.offset_reset_policy == OffsetResetPolicy::latest;
-    messages.explain(fmt::format("one more for each of {} in which the group has never committed an offset ({})",
-                                 plural(fresh, "queue"),
+    messages.explain(fmt::format("one more for {} of {} in which the group has never committed an offset ({})",
+                                 trigger.starts_jobs ? "all" : "each", plural(fresh, "queue"),
                                  latest ? "offsetResetPolicy: latest" : "a later consumer would skip new messages"));
   }
 }
@@ -343,6 +343,10 @@ lag::LagQuery unnamed_topic_query(const RocketmqTriggerMetadata& trigger, std::s
   return query;
 }
 
+bool awaits_first_commit(const RocketmqTriggerMetadata& trigger, const std::vector<Result<lag::LagReading>>& readings) {
+  return std::ranges::any_of(readings, [&](const auto& reading) { return any_needs_first_commit(trigger, reading); });
+}
+
 std::optional<lag::Gap> gap_of(const RocketmqTriggerMetadata& trigger,
                                const std::vector<Result<lag::LagReading>>& readings) {
   auto gap = triggers::gap_in(readings);
@@ -380,8 +384,7 @@ scaling::TriggerReading trigger_value(const RocketmqTriggerMetadata& trigger,
     // consumers are needed whatever the rest is; that none are needed, only the whole can say
     if (waiting > trigger.activation_lag_threshold) result.active = true;
   }
-  if (std::ranges::any_of(readings, [&](const auto& reading) { return any_needs_first_commit(trigger, reading); }))
-    result.active = true;
+  if (awaits_first_commit(trigger, readings)) result.active = true;
   if (!trigger.lag_seconds_threshold) return result;
   Value seconds = 0.0;
   for (const auto& reading : readings) {

@@ -41,4 +41,7 @@ std::optional<lag::Gap> gap_of(const RocketmqTriggerMetadata& trigger,
 // A reason why the reading may give a wrong size, or an empty string.
 std::string trigger_notice(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading);
 
+// Whether a queue counts 1, because a later consumer would skip its messages.
+bool awaits_first_commit(const RocketmqTriggerMetadata& trigger, const std::vector<Result<lag::LagReading>>& readings);
+
 }  // namespace gantry::source_rocketmq

@@ -40,6 +40,7 @@ struct TriggerDefinition {
   bool is_read_once = false;     // by a command, so a reading waits for what a server would request in the background
   bool is_observed = false;      // It scales nothing.
   bool learns_capacity = false;  // It has a delay target without replicaCapacity.
+  std::string object_name{};     // of the ScaledObject, ScaledJob or HPA; empty if it is unknown
   bool is_kedas_type = false;    // Its `type` names one of KEDA's own scalers, whose rules then apply.
 
   // Only a trusted trigger may name local files. Anyone who can create a ScaledObject can write an untrusted one.

@@ -81,7 +81,7 @@ Settlement settle_lower_bound(const TriggerInfo& info, const Scale& scale, const
       explain_bound(metric, "a lower bound, so the size is kept", gap);
     }
   }
-  read.notice = "the lag is a lower bound: " + gap.reason;
+  read.notice = fmt::format("the {} is a lower bound: {}", info.metrics.front().name, gap.reason);
   if (read.value.active == true) return settled;
   if (fails) {
     read.value.active.reset();

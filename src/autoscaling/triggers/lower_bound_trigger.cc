@@ -66,7 +66,8 @@ class LowerBoundTrigger : public Trigger {
     bool is_held = false;
     if (read.gap) {
       const Scale scale = find_scale_ ? find_scale_() : Scale{.replicas = replicas_};
-      if (is_old(entry) && scale.kind != Scale::Kind::opaque) last = {};
+      const bool has_members = !read.readings.empty();
+      if (is_old(entry) && has_members && scale.kind != Scale::Kind::opaque) last = {};
       const Settlement settled = settle_gap(scale, last, read, now);
       is_held = settled.is_held;
       last.kept = settled.kept;
@@ -94,7 +95,6 @@ class LowerBoundTrigger : public Trigger {
 
 std::shared_ptr<Trigger> with_lower_bounds(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,
                                            std::shared_ptr<LastResponses> responses) {
-  if (lag->info().metrics.front().name != kLagMetric) return lag;
   return std::make_shared<LowerBoundTrigger>(std::move(lag), definition, std::move(responses));
 }
 

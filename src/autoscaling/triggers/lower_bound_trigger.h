@@ -1,4 +1,4 @@
-// Applies lower_bound.h to the readings of a lag trigger, after all its other options.
+// Applies lower_bound.h to the readings of a trigger, after all its other options.
 #pragma once
 
 #include <chrono>

@@ -25,9 +25,10 @@ NamedTopics::Topics NamedTopics::unnamed(const Reader& reader, const Topics& cou
   return consumed;
 }
 
-void keep_replica_for(const NamedTopics::Topics& unnamed, const TriggerInfo& info, TriggerRead& read) {
+void keep_replica_for(const NamedTopics::Topics& unnamed, const TriggerInfo& info, TriggerRead& read,
+                      std::string_view detail) {
   if (unnamed.empty()) return;
-  read.keeps_replica = fmt::format("group {} also consumes {}", info.consumer_group, list_text(unnamed));
+  read.keeps_replica = fmt::format("group {} also consumes {}{}", info.consumer_group, list_text(unnamed), detail);
   if (read.notice.empty())
     read.notice =
         read.keeps_replica + ", which no trigger names; add it to the topics, or the workload cannot grow for it";

@@ -35,7 +35,8 @@ class NamedTopics {
 };
 
 // For unnamed topics that need a consumer; does nothing without any. They never size a workload, because another one in
-// the same group may consume them.
-void keep_replica_for(const NamedTopics::Topics& unnamed, const TriggerInfo& info, TriggerRead& read);
+// the same group may consume them. `detail` is added to the reason.
+void keep_replica_for(const NamedTopics::Topics& unnamed, const TriggerInfo& info, TriggerRead& read,
+                      std::string_view detail = "");
 
 }  // namespace gantry::triggers

@@ -25,6 +25,8 @@ struct Scale {
   bool awaits_hpa = false;                           // The replicas are unknown only until a new HPA's first sync.
   std::string formula_object{};                      // Names the ScaledObject, if a formula combines its triggers.
   scaling::HpaTiming hpa{};
+  // The value that starts one replica. Empty if a formula's activation needs a value that may ask for several.
+  std::optional<double> activating_value = 1;
 };
 
 }  // namespace gantry::triggers

@@ -22,15 +22,29 @@
 
 namespace gantry::triggers {
 
+// A hold for missing evidence ends after this time.
+inline constexpr std::chrono::hours kHoldForEvidence{1};
+
+// What decides on the visits of an idle workload; see visits.h.
+struct VisitFacts {
+  std::chrono::milliseconds period{};
+  bool has_members = false;                         // on the trigger's topics
+  bool includes_jobs = false;                       // A ScaledJob needs visits too.
+  std::optional<std::size_t> uncommitted_queues{};  // A further one makes a visit due. Empty if they are unknown.
+  // Optional. It is called only when a visit is due, so it may send requests.
+  std::function<boost::asio::awaitable<bool>()> is_switched_off{};
+};
+
 struct TriggerRead {
   scaling::TriggerReading value;  // the metrics in the order of TriggerInfo::metrics; `active` is set when it is known
   // Queue or partition details, one for each topic: in the order of TriggerInfo::subscriptions, if it has any.
   std::vector<Result<lag::LagReading>> readings;
   std::string notice{};           // a hint for the dashboard about something that may be a mistake but is no error
   std::optional<lag::Gap> gap{};  // set if the lag is only a lower bound; lower_bound.h then decides the values
+  bool lacks_part = false;        // A part that was lost over an hour ago counts as empty; see lost_parts.h.
   // one_replica_trigger.h applies these two.
-  std::string keeps_replica{};  // a doubt that only a running consumer can settle; empty: none
-  std::optional<std::chrono::milliseconds> visit_period{};  // see visits.h; empty: no visits
+  std::string keeps_replica{};         // a doubt that only a running consumer can settle; empty: none
+  std::optional<VisitFacts> visits{};  // empty: none
 };
 
 enum class Arrival {
@@ -59,6 +73,9 @@ class Trigger {
 
   // Gives the following reads the size of the scale target. Only a delay target uses it.
   virtual void set_workload(const scaling::WorkloadSize&) {}
+
+  // Says that the next read gives a ScaledJob's poll its value. KEDA then asks for the activity in a second request.
+  virtual void begin_poll() {}
 
   // `find` is called only when the scale decides something, because it may start watches at the API server.
   virtual void set_scale(const std::function<Scale()>& /*find*/) {}

@@ -15,6 +15,7 @@
 #include "http/request_secrets.h"
 #include "http/stream.h"
 #include "http/url.h"
+#include "net/destinations.h"
 #include "net/endpoint.h"
 #include "net/resolver.h"
 #include "net/socket_options.h"
@@ -83,7 +84,11 @@ asio::awaitable<Result<void>> open_wire(std::shared_ptr<Wire> wire, GetOptions& 
   if (wire->closed) co_return fail(Errc::cancelled, "the request to {} was given up", net::to_string(url.at));
   if (!found) co_return std::unexpected(found.error());
   std::vector<asio::ip::tcp::endpoint> addresses;
-  for (const auto& address : *found) addresses.emplace_back(address, url.at.port);
+  for (const auto& address : *found) {
+    const auto allowed = options.checks_destination ? net::check_destination(url.at.host, address) : Result<void>();
+    if (!allowed) co_return std::unexpected(allowed.error());
+    addresses.emplace_back(address, url.at.port);
+  }
   wire->stream = std::make_unique<Stream>(asio::ip::tcp::socket(wire->executor), url.secure ? options.tls : nullptr);
   Stream& stream = *wire->stream;
   stream.enable_cancellation();

@@ -21,6 +21,7 @@ struct GetOptions {
   std::shared_ptr<net::TlsContext> tls{};  // https: authorities and client certificate; empty: the system's, none
   std::string tls_server_name{};           // https: that the certificate must name; empty: the host of the URL
   std::optional<std::string> post_body{};  // when set, the request is a POST with this body
+  bool checks_destination = false;         // for a URL that another party may have chosen; see net/destinations.h
 };
 
 struct GetResult {
@@ -32,12 +33,7 @@ struct GetResult {
 // url: "http://host[:port][/path]" or "https://...". Runs on the io_context of the calling coroutine. Errors:
 // invalid_argument (URL), unavailable, timeout, corrupt (no HTTP), resource_exhausted (the body is too large). Any
 // status is a value.
-boost::asio::awaitable<Result<GetResult>> get(std::string url, GetOptions options);
-// No default argument: it would be a temporary inside the caller's co_await expression, which g++ 12 destroys twice.
-inline boost::asio::awaitable<Result<GetResult>> get(std::string url) {
-  GetOptions options;
-  return get(std::move(url), std::move(options));
-}
+boost::asio::awaitable<Result<GetResult>> get(std::string url, GetOptions options = {});
 
 struct LineOptions {
   GetOptions request{};                            // its timeout ends with the header of the answer

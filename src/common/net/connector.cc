@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "net/destinations.h"
 #include "net/refusal.h"
 #include "net/resolver.h"
 #include "net/socket_options.h"
@@ -94,6 +95,10 @@ void Connector::try_next() {
                        to_string(to_), last_error_));
   }
   const tcp::endpoint address = addresses_[next_++];
+  if (const auto allowed = check_destination(to_.host, address.address()); !allowed) {
+    note_failure(allowed.error().message, false);
+    return try_next();
+  }
   arm();
   socket_.async_connect(address, [self = shared_from_this()](error_code error) {
     if (!self->done_) return;

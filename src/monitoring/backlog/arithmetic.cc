@@ -192,9 +192,10 @@ LagReading known_part_of(const LagReading& reading) {
 void mark_read_from_slave(LagReading& reading, const std::string& broker) {
   if (reading.lag == 0) {
     sum_up(reading, false);
-    reading.unknown.push_back(
+    reading.unknown.emplace_back(
         fmt::format("{}: it has no master now, and a slave cannot confirm that nothing is waiting; {}", broker,
-                    kRetireBrokerAdvice));
+                    kRetireBrokerAdvice),
+        Cause::slave_only);
   } else {
     reading.estimates.push_back(broker + ": it has no master now, so the offsets are a slave's");
   }

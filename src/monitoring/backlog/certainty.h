@@ -16,14 +16,15 @@ enum class Certainty {
 
 // Why a lag is only a lower bound.
 struct Gap {
-  enum class Kind { broker, partition, topic, permission, reports };  // The most serious is first.
+  enum class Kind { broker, partition, topic, storage, permission, reports };  // The most serious is first.
 
   Kind kind = Kind::broker;
   std::string reason;                          // For people.
   std::optional<std::int64_t> messages_max{};  // That it can hide, if the offsets show a limit.
+  bool is_denied = false;                      // The lost server responds, but refuses this user.
 
   // Whether a server or a topic is lost. Only that counts as a failure, and sets off an object's fallback.
-  bool is_outage() const { return kind == Kind::broker || kind == Kind::partition || kind == Kind::topic; }
+  bool is_outage() const { return kind <= Kind::storage; }
   bool operator==(const Gap&) const = default;
 };
 
@@ -42,6 +43,7 @@ constexpr std::string_view to_string(Gap::Kind kind) {
     case Gap::Kind::broker: return "broker";
     case Gap::Kind::partition: return "partition";
     case Gap::Kind::topic: return "topic";
+    case Gap::Kind::storage: return "storage";
     case Gap::Kind::permission: return "permission";
     case Gap::Kind::reports: break;
   }

@@ -70,7 +70,9 @@ class Combination {
 
   void add(FactsAtBroker& broker) {
     if (broker.failed) {
-      reading_.gaps.push_back({Gap::Kind::broker, broker.failed->message});
+      const Errc code = broker.failed->code;
+      const bool is_denied = code == Errc::permission_denied || code == Errc::unauthenticated;
+      reading_.gaps.push_back({Gap::Kind::broker, broker.failed->message, std::nullopt, is_denied});
       return reading_.unknown.push_back(broker.failed->message);
     }
     progress_ += progress_of(broker.queues);

@@ -10,6 +10,7 @@ namespace gantry::lag {
 enum class Cause {
   failure,
   delayed_unread,  // A failure that concerns only the delayed messages.
+  slave_only,      // A broker has no master, and its slave shows no lag.
   // The rest are normal states of a group.
   never_committed,
   pop_unreported,
@@ -27,8 +28,6 @@ struct Reason : std::string {
 };
 using Reasons = std::vector<Reason>;
 
-inline bool is_normal_state(const Reason& reason) {
-  return reason.cause != Cause::failure && reason.cause != Cause::delayed_unread;
-}
+inline bool is_normal_state(const Reason& reason) { return reason.cause > Cause::slave_only; }
 
 }  // namespace gantry::lag

@@ -22,7 +22,8 @@ boost::asio::awaitable<bool> may_be_busy(boost::asio::io_context& io, rocketmq::
   }
   const auto counts = co_await rocketmq::gather(io, std::move(requests));
   co_return std::ranges::any_of(counts, [](const Result<wire::BrokerStatsItem>& count) {
-    return count ? count->sum > 0 : count.error().code != Errc::not_found;
+    if (count) return count->sum > 0;
+    return count.error().code != Errc::not_found && count.error().code != Errc::unimplemented;
   });
 }
 

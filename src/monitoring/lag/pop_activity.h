@@ -19,6 +19,7 @@ struct PopBroker {
 };
 
 // False only if every broker shows that nothing was delivered, acknowledged or renewed in the last minute.
+// Apache's proxy does not serve the counts, so there the deliveries alone decide.
 boost::asio::awaitable<bool> may_be_busy(boost::asio::io_context& io, rocketmq::AdminQueries admin,
                                          std::vector<PopBroker> brokers, LagQuery query);
 

@@ -330,7 +330,7 @@ class ObjectUpdater {
 
   // The user may know better, so the trigger's values stay.
   void warn_of_measurements(const kube::Trigger& trigger, const WatchedGroup& group) {
-    if (!trigger.metadata.contains("targetDelaySeconds")) return;
+    if (!has_delay_target(trigger)) return;
     const auto report = [&](const char* option, double value, double measured) {
       warn(fmt::format("group {} keeps its {} of {}, but {:.4g} was measured", group.facts.group, option, value,
                        measured));

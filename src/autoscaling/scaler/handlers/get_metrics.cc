@@ -34,6 +34,7 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
                    triggers::kLagMetric, triggers::kLagSecondsMetric, metric_name);
   }
   pass_workload(questions, ref, **trigger);
+  if (metric_name == specs.front().name) (*trigger)->begin_poll();
   const auto read = co_await (*trigger)->read(questions.reader->reading_max_age(**trigger));
   Result<double> value = fail(Errc::internal, "{} is not among what was read", metric_name);
   std::string unknown;

@@ -17,6 +17,7 @@ Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, c
   }
   triggers::TriggerDefinition definition = triggers::external_definition(ref.metadata);
   definition.object_namespace = ref.namespace_;
+  definition.object_name = ref.name;
   definition.with_details = definition.is_observed = ref.observed;
   if (!ref.observed && questions.replicas) {
     const auto threshold = questions.replicas->formula_threshold(ref.namespace_, ref.name);

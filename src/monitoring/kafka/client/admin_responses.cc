@@ -100,6 +100,7 @@ Result<GroupDescription> to_group_description(const Handle& handle, rd_kafka_eve
   group.rebalancing = state != RD_KAFKA_CONSUMER_GROUP_STATE_STABLE && state != RD_KAFKA_CONSUMER_GROUP_STATE_EMPTY;
   group.assignor = text_or_empty(rd_kafka_ConsumerGroupDescription_partition_assignor(groups[0]));
   group.is_classic = rd_kafka_ConsumerGroupDescription_type(groups[0]) != RD_KAFKA_CONSUMER_GROUP_TYPE_CONSUMER;
+  group.is_simple = rd_kafka_ConsumerGroupDescription_is_simple_consumer_group(groups[0]) != 0;
   for (std::size_t i = 0; i < rd_kafka_ConsumerGroupDescription_member_count(groups[0]); ++i)
     group.members.push_back(to_group_member(rd_kafka_ConsumerGroupDescription_member(groups[0], i)));
   return group;

@@ -6,11 +6,16 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/asio/ip/tcp.hpp>
+#include <cerrno>
+#include <cstring>
 
 #include "base/redaction.h"
 #include "kafka/security/kerberos.h"
 #include "kafka/security/shared_trust.h"
 #include "kafka/security/tls_material.h"
+#include "net/destinations.h"
+#include "net/endpoint.h"
 
 namespace gantry::kafka {
 namespace {
@@ -21,6 +26,15 @@ void log_at_debug(const rd_kafka_t* /*client*/, int /*level*/, const char* facil
   // A broker's reason can quote the credentials. Handle::on_error reports it without them.
   const std::string_view line(text);
   spdlog::debug("librdkafka {}: {}", facility, line.substr(0, line.find("authentication error")));
+}
+
+// `broker` is "host:port". The socket does not block. Returns 0 or an errno.
+int connect_if_allowed(int socket, const sockaddr* address, int size, const char* broker, void* /*self*/) {
+  boost::asio::ip::tcp::endpoint resolved;
+  std::memcpy(resolved.data(), address, std::min<std::size_t>(size, resolved.capacity()));
+  const std::string host = net::parse_endpoint(broker).value_or(net::Endpoint()).host;
+  if (!net::check_destination(host, resolved.address())) return EACCES;
+  return ::connect(socket, address, static_cast<socklen_t>(size)) == 0 || errno == EINPROGRESS ? 0 : errno;
 }
 
 // Drops "(after 3ms in state CONNECT)", which would make every repetition of an error look like a new one.
@@ -80,6 +94,7 @@ Result<std::unique_ptr<Handle>> Handle::open(ClientContext& context, Properties 
   }
   rd_kafka_conf_set_opaque(config.get(), handle.get());
   rd_kafka_conf_set_error_cb(config.get(), on_error);
+  rd_kafka_conf_set_connect_cb(config.get(), connect_if_allowed);
   if (context.settings.verify_server && !handle->server_name_.empty())
     rd_kafka_conf_set_ssl_cert_verify_cb(config.get(), on_certificate);
   rd_kafka_conf_set_log_cb(config.get(), log_at_debug);

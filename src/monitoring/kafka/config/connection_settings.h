@@ -74,7 +74,8 @@ struct ConnectionSettings {
   std::string password;  // with a token endpoint: the OAuth client secret
   std::string token_file;
   std::string token_endpoint;
-  KeyStore token_endpoint_ca;  // empty: the system's CA certificates
+  bool checks_token_endpoint = false;  // A ScaledObject has named it; see net/destinations.h.
+  KeyStore token_endpoint_ca;          // empty: the system's CA certificates
   std::vector<std::string> scopes;
   std::string audience;
   std::map<std::string, std::string> oauth_extensions;

@@ -67,6 +67,7 @@ struct GroupLag {
   std::set<std::string> missing_topics{};
   std::set<std::string> assigned_topics{};                       // the same; of the last assignment that was seen
   std::optional<std::chrono::milliseconds> offsets_retention{};  // with LagQuery::with_expiry
+  bool expires_by_commit = false;                                // the same
 
   bool has_commits() const;
   std::set<std::string> topics() const;

@@ -75,6 +75,7 @@ struct GroupDescription {
   std::vector<GroupMember> members;
   std::string assignor{};  // such as "range" or "cooperative-sticky"; may be empty unless the group is stable
   bool is_classic = true;  // otherwise it uses the protocol of KIP-848
+  bool is_simple = false;  // No member has joined it: its consumers call assign(), or a tool has set its offsets.
 };
 
 // An offset in a partition.

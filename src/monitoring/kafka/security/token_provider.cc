@@ -40,6 +40,7 @@ Result<std::shared_ptr<net::TlsContext>> token_endpoint_tls(const KeyStore& ca) 
 http::GetOptions token_request(const ConnectionSettings& settings, bool secret_in_body) {
   http::GetOptions options;
   options.body_bytes_max = kTokenBytesMax;
+  options.checks_destination = settings.checks_token_endpoint;
   options.headers["Content-Type"] = "application/x-www-form-urlencoded";
   std::string body = "grant_type=client_credentials";
   if (!settings.scopes.empty())

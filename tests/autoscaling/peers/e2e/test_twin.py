@@ -125,8 +125,10 @@ class RocketmqTwins(Twins):
         if event not in (("tag", True), ("topic", True)):
             holds_within(is_complete, 2 * self.patience_s)
         elif not holds_within(is_complete, 15):
-            self.clock.write_text("+1d")
-            holds_within(is_complete, self.patience_s)
+            for minute in (1440, 1440 + 721):  # A visit that was missed comes within half a day.
+                self.clock.write_text(f"+{minute}m")
+                if holds_within(is_complete, self.patience_s / 2):
+                    break
             self.clock.write_text("+0")
 
 

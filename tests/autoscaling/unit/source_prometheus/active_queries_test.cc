@@ -10,6 +10,7 @@ namespace {
 
 using QueryValue = Result<std::optional<double>>;
 using triggers::Scale;
+using namespace std::chrono_literals;
 
 const QueryValue kEmptyResult = std::optional<double>();
 const QueryValue kFailedQuery = fail(Errc::unavailable, "down");
@@ -65,14 +66,46 @@ TEST_F(ActiveQueriesTest, JobsAndEmptyWorkloadsAreNotHeld) {
   EXPECT_TRUE(holds(kEmptyResult, {.replicas = 1}));
 }
 
-TEST_F(ActiveQueriesTest, TheHoldLastsAsLongAsTheQueryIsRead) {
+TEST_F(ActiveQueriesTest, TheHoldEndsAnHourAfterTheLastValue) {
   holds(6.0);
-  for (const QueryValue& result : {kFailedQuery, kFailedQuery, kEmptyResult, kEmptyResult}) {
-    now += ActiveQueries::kKeptFor;
-    EXPECT_EQ(holds(result), result.has_value());
+  for (int minute = 1; minute < 120; ++minute) {
+    now += 1min;
+    ASSERT_EQ(holds(kEmptyResult), minute < 60) << minute;
+    ASSERT_FALSE(needs_history(kEmptyResult)) << minute;
   }
-  now += 2 * ActiveQueries::kKeptFor;
+}
+
+TEST_F(ActiveQueriesTest, AServerThatReturnsFromALongOutageGetsTimeForNewSamples) {
+  holds(6.0);
+  for (int minute = 0; minute < 180; ++minute) {
+    now += 1min;
+    ASSERT_FALSE(holds(kFailedQuery));
+  }
+  EXPECT_TRUE(holds(kEmptyResult));
+  now += ActiveQueries::kAfterOutage;
   EXPECT_FALSE(holds(kEmptyResult));
+}
+
+TEST_F(ActiveQueriesTest, ARestartedScalerEndsTheHoldAtTheSameTime) {
+  queries.note_history(1, options, ActiveQueries::Sample{6, 58min}, now);
+  now += 1min;
+  EXPECT_TRUE(holds(kEmptyResult));
+  now += 1min;
+  EXPECT_FALSE(holds(kEmptyResult));
+}
+
+TEST_F(ActiveQueriesTest, AFailedRangeQueryHoldsAndIsRepeatedForAnHour) {
+  const auto fails_again = [&] {
+    if (needs_history(kEmptyResult)) queries.note_history(1, options, fail(Errc::unavailable, "503"), now);
+    return holds(kEmptyResult);
+  };
+  for (int minute = 0; minute < 90; ++minute, now += 1min) ASSERT_EQ(fails_again(), minute < 60) << minute;
+
+  queries = {};
+  EXPECT_TRUE(fails_again());
+  EXPECT_TRUE(needs_history(kEmptyResult));
+  queries.note_history(1, options, std::nullopt, now);
+  EXPECT_FALSE(fails_again());
 }
 
 TEST_F(ActiveQueriesTest, OnlyAnEmptyResultThatCouldBeHeldNeedsTheHistory) {
@@ -96,10 +129,10 @@ TEST_F(ActiveQueriesTest, TheHistoryIsReadOnceWhileTheReadingsGoOn) {
 }
 
 TEST_F(ActiveQueriesTest, AnActiveValueInTheHistoryHoldsUnlessAReadingIsNewer) {
-  queries.note_history(1, options, 6.0, now);
+  queries.note_history(1, options, ActiveQueries::Sample{6}, now);
   EXPECT_TRUE(holds(kEmptyResult));
   holds(0.0);
-  queries.note_history(1, options, 6.0, now);
+  queries.note_history(1, options, ActiveQueries::Sample{6}, now);
   EXPECT_FALSE(holds(kEmptyResult));
 }
 

@@ -109,6 +109,9 @@ TEST(PrometheusReading, APartialResponseIsNeverPassedOnInSilence) {
   EXPECT_EQ(read(R"({"isPartial":false})", "false").notice, "");
   EXPECT_THAT(read(R"({"warnings":["a store failed"]})", "true").notice, HasSubstr("a store failed"));
   EXPECT_THAT(read(R"({"isPartial":true})", "true").notice, HasSubstr("partial"));
+  EXPECT_TRUE(read(R"({"isPartial":true})", "true").gap);
+  EXPECT_TRUE(read(R"({"warnings":["PromQL warning: mixed", "a store failed"]})", "true").gap);
+  EXPECT_FALSE(read(R"({"warnings":["PromQL warning: mixed"]})", "true").gap);
   const auto strict = read(R"({"isPartial":true})", "false");
   EXPECT_FALSE(strict.value.metrics.front().value);
   EXPECT_FALSE(strict.value.active);

@@ -27,6 +27,31 @@ TEST(Formula, TheThresholdIsTheMessagesForOneReplica) {
     EXPECT_EQ(formula_threshold(formula, target), threshold) << formula << ", target " << target;
 }
 
+TEST(Formula, AVisitPassesTheActivationIfThatAsksForOneReplica) {
+  struct Case {
+    const char *formula, *target, *activation;
+    std::size_t triggers;
+    std::optional<double> value;
+  };
+  const Case cases[] = {
+      {"a > 5 ? b : 0", "10", "", 2, 1},
+      {"a + b", "100", "2", 2, 3},
+      {"max(a, b)", "10", "4.5", 2, 5},
+      {"(orders + refunds2) / 300", "1", "0.1", 2, 31},
+      {"lag * 0.01", "1", "0.5", 1, 51},
+      {"a + b", "5", "2", 2, {}},  // Both triggers report 3.
+      {"lag", "2", "2", 1, {}},
+      {"a + b / 300", "1", "0.1", 2, {}},
+      {"a / 300 + b / 10", "1", "0.1", 2, {}},
+      {"a - b", "100", "2", 2, {}},
+      {"a + 7", "100", "2", 1, {}},
+      {"a / b", "100", "2", 2, {}},
+      {"a", "", "2", 1, {}},
+  };
+  for (const Case& one : cases)
+    EXPECT_EQ(activating_value(one.formula, one.target, one.activation, one.triggers), one.value) << one.formula;
+}
+
 TEST(Formula, OnlyALagTriggerWithoutAThresholdTakesIt) {
   const std::pair<Parameters, bool> cases[] = {
       {{{"topic", "orders"}}, true},

@@ -180,6 +180,26 @@ def test_grpc_consumers_keep_a_replica_for_as_long_as_they_acknowledge(server, s
 
 
 @pytest.mark.long
+def test_an_idle_grpc_group_reaches_zero_if_it_is_read_through_the_proxy(server, stack):
+    topic, group = server.topic(message_type="NORMAL"), server.group()
+    readers = Readers(stack, server.remoting)
+    subscription = {"topic": {"name": topic}, "expression": {"type": "TAG", "expression": "*"}}
+    with contextlib.closing(grpc_calls.Client(server.endpoint)) as client:
+        stream = client.telemetry(
+            client_type="PUSH_CONSUMER", subscription={"group": {"name": group}, "subscriptions": [subscription]}
+        )
+        stack.callback(stream.cancel)
+        next(stream)
+        client.receive(topic, group, broker="broker-a")
+        broker_of(server, "broker-a").send(topic, 6)
+        client.collect(topic, group, 6, broker="broker-a")
+        settles(lambda: readers.cli(topic, group)["lag"], 0)
+        settles(lambda: (readers.scaler(topic, group), readers.active(topic, group)), (1, True))
+        settles(lambda: (readers.scaler(topic, group), readers.active(topic, group)), (0, False), timeout_s=150)
+        assert readers.cli(topic, group)["consumers"] == 1
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("version", ["5.3.3", "5.5.1"])
 def test_in_local_mode_the_broker_gives_the_lag(stack, tmp_path, version):
     namesrv_port, port = ports.free(1), ports.free(4) + 2

@@ -1,11 +1,14 @@
 """What the cluster shows overrides what a trigger remembers, with Apache's brokers and stock Java consumers."""
 
 import contextlib
+import json
+import time
 import types
 
 import pytest
 from lag_brokers import Broker, registered
-from support import gantry, grpc_servers, wrong_clock
+from support import gantry, grpc_servers, wire, wrong_clock
+from support.codes import UPDATE_AND_CREATE_SUBSCRIPTIONGROUP
 from support.scaler_calls import Scaler
 from support.waiting import eventually, settles
 from support.workers import Group
@@ -53,6 +56,16 @@ def trigger_of(group, env=None, **options):
         yield read
 
 
+def step_until_visited(read, clock):
+    """A visit that was missed comes within half a day. Returns the clock's minute, or None if there is none."""
+    for minute in (1440, 1440 + 721):
+        clock.write_text(f"+{minute}m")
+        time.sleep(2)  # The clock's file is cached.
+        if read()[1]:
+            return minute
+    return None
+
+
 def start_busy_consumer(group, **options):
     """It finishes no message, so they all stay in the lag."""
     process = group.start("java", group.server.namesrv, start="first", hang=".*", **options)
@@ -85,11 +98,28 @@ def test_a_filtered_group_sleeps_on_a_busy_topic_until_its_visit(group, clock):
         settles(lambda: read(tagFilter="*"), (500, True))
         settles(read, (0, False))
         assert read(dailyVisit="false") == (0, False)
-        clock.write_text("+1d")
-        settles(read, (1, True))
+        minute = step_until_visited(read, clock)
+        assert read() == (1, True)
         assert read(dailyVisit="false") == (0, False)
-        clock.write_text("+1451m")
+        clock.write_text(f"+{minute + 11}m")
         settles(read, (0, False))
+
+
+def test_a_group_that_is_switched_off_gets_no_visit(group, first, clock):
+    first.commit(group.topic, group.name)
+    settings = {"groupName": group.name, "consumeEnable": False}
+    assert wire.call(first.address, UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {}, json.dumps(settings).encode()).code == 0
+    with trigger_of(group, wrong_clock.from_file(clock)) as read:
+        settles(read, (0, False))
+        assert step_until_visited(read, clock) is None
+
+
+def test_a_new_queue_makes_a_visit_due(group, first):
+    first.commit(group.topic, group.name)
+    with trigger_of(group) as read:
+        settles(read, (0, False))
+        gantry.command("topic", "create", group.topic, "--queues", 4, "-n", group.server.namesrv)
+        settles(read, (1, True))
 
 
 def test_a_new_group_commits_before_its_first_match_arrives(group):

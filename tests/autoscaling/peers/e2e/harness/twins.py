@@ -86,7 +86,9 @@ class Twins:
     def start(self):
         self.release()
         self.probe(self.name, self.twin)
-        metadata = self.trigger() | {"scalerAddress": self.scaler.address}
+        self.autoscale(self.trigger() | {"scalerAddress": self.scaler.address})
+
+    def autoscale(self, metadata):
         arguments = self.plane, self.namespace, self.name, self.scaler.address, metadata
         ScaledObject(*arguments, cooldown_s=COOLDOWN_S, max_replicas=1).wait_until_ready()
 
