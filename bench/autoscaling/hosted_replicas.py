@@ -24,16 +24,17 @@ sys.path += [
 
 from gantry_process import BINARY  # noqa: E402
 from local_kafka import WORD_COUNT, background, free_ports, wait_for_log  # noqa: E402
+from support import java  # noqa: E402
 from support.waiting import eventually  # noqa: E402
 
 [HOST_PORT] = free_ports(1)
 Host = contextlib.AbstractContextManager[subprocess.Popen[bytes]]
 
 
-def instance_at(port: int) -> list[str]:
+def instance_at(port: int, delay_s: int = 0) -> list[str]:
     """A replica: it runs an instance in the shared JVM, and ends when that has closed."""
     script = (
-        f"exec 3<>/dev/tcp/127.0.0.1/{port}; trap 'echo stop >&3' TERM; env >&3; echo >&3; "
+        f"sleep {delay_s}; exec 3<>/dev/tcp/127.0.0.1/{port}; trap 'echo stop >&3' TERM; env >&3; echo >&3; "
         "(trap '' TERM; exec cat <&3) & wait; wait"
     )
     return ["bash", "-c", script]
@@ -59,6 +60,13 @@ def kafka_client_host(directory: Path, port: int = HOST_PORT) -> Host:
     (services / "org.apache.kafka.connect.sink.SinkConnector").write_text("gantry.wordcount.ConnectWorker$Sink\n")
     sources = [str(source.relative_to(clients.parent)) for source in clients.glob("*.java")]
     return hosting(directory, f"{home}/lib/*", "gantry.wordcount.ClientHost", sources, port)
+
+
+def rocketmq_client_host(directory: Path, port: int = HOST_PORT, *jars: Path) -> Host:
+    """Hosts RocketMQ's Java push consumers."""
+    home = subprocess.check_output([java.SCRIPT, "setup"], text=True).strip()
+    libraries = ":".join([f"{home}/lib/*", *map(str, jars)])
+    return hosting(directory, libraries, "gantry.bench.RocketmqHost", ["RocketmqHost.java"], port)
 
 
 @contextlib.contextmanager

@@ -5,6 +5,7 @@ Importing this module makes the harness of the end-to-end tests importable.
 
 import contextlib
 import dataclasses
+import subprocess
 import sys
 from pathlib import Path
 from typing import Any
@@ -43,7 +44,23 @@ def start_cluster(stack: contextlib.ExitStack, directory: Path, namespace: str, 
 
 def start_scaler(stack: contextlib.ExitStack, plane: Any, binary: str, log: Path) -> Scaler:
     scaler = Scaler(binary, ports.free_address(), ports.free_address())
+    run_scaler(stack, plane, scaler, log)
+    return scaler
+
+
+def run_scaler(stack: contextlib.ExitStack, plane: Any, scaler: Scaler, log: Path) -> Daemon:
+    """The process ends with the calling thread."""
     flags = ["--kubeconfig", plane.kubeconfig, "--grpc-listen", scaler.address, "--http", scaler.http]
     flags += ["--metrics-listen", ports.free_address()]
-    stack.callback(Daemon(log.stem, [binary, "scaler", *flags], log).kill)
-    return scaler
+    process = Daemon(log.stem, [scaler.binary, "scaler", *flags], log)
+    stack.callback(process.kill)
+    return process
+
+
+def explain(scaler: Scaler, name: str) -> str:
+    command = [scaler.binary, "explain", name, "--http", scaler.http]
+    return subprocess.run(command, capture_output=True, text=True, check=False, timeout=60).stdout
+
+
+def size_changes(sizes: list[int], sample_s: int) -> str:
+    return ", ".join(f"{size} at {i * sample_s} s" for i, size in enumerate(sizes) if i == 0 or size != sizes[i - 1])

@@ -54,6 +54,7 @@ RUNS = [
     run("autoscaling/kafka_streams --real --smoke", r"exact"),
     run("autoscaling/lost_node --rounds 1 --objects 4", TABLE, real_nodes),
     run("autoscaling/observe_twin {new} --minutes 1.5", TABLE, kubernetes),
+    run("autoscaling/periodic_batches --cases rocketmq kafka --minutes 0.5", TABLE, kubernetes),
     run("autoscaling/routine_events --cases update --minutes 0.5", TABLE, kubernetes),
     run("autoscaling/scaler 2", JSON_LINE),
     run("autoscaling/scaler_events --objects 50 --seconds 2 --variants dashboard events", JSON_LINE),
