@@ -175,8 +175,9 @@ test-artifacts:  ## the smoke and compatibility tests on the binaries in build/a
 	@tools/test --only portable
 
 ifeq ($(PRESET),portable)
-install: dist
-	@mkdir -p "$(DESTDIR)$(PREFIX)" && cp -R --remove-destination build/dist/gantry/. "$(DESTDIR)$(PREFIX)"
+install: build
+	@tools/conda-env tools/dist --build build/portable --stage build/install --no-archive
+	@mkdir -p "$(DESTDIR)$(PREFIX)" && cp -R --remove-destination build/install/. "$(DESTDIR)$(PREFIX)"
 else
 install: build  ## install the binary, completions and man page below PREFIX=/usr/local
 	@cmake --install build/$(PRESET) --component program --prefix "$(PREFIX)"

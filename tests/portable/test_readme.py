@@ -84,6 +84,16 @@ def test_quick_image_starts_in_its_own_root(machine, tmp_path):
     assert not (machine.checkout / "build/tuned").exists()
 
 
+def test_install_takes_the_built_binary_with_its_libraries(machine):
+    machine.run(
+        "make install PREFIX=$PWD/build/prefix && ldd build/prefix/bin/gantry >build/libraries", FIRST_COMMAND_S
+    )
+
+    assert re.search(r"libstdc\+\+\S* => \S*/build/prefix/", (machine.checkout / "build/libraries").read_text())
+    machine.run("build/prefix/bin/gantry version", 60)
+    assert not (machine.checkout / "build/tuned").exists()
+
+
 def test_make_test(machine):
     machine.run("make test", FIRST_COMMAND_S)
 
