@@ -155,6 +155,7 @@ class KafkaTrigger : public triggers::Trigger {
       }
     }
     add_missing_topics((*reading)->group, read);
+    if (read.gap) read.gap->is_denied = (*reading)->group.hides_topic;
     source_->lost_parts().expire(key_, read, kafka::Clock::now());
     add_doubts(**cluster, (*reading)->group, read);
     // Nodes can hide their pods' addresses from the brokers, so these count only until a new HPA shows the size.

@@ -15,6 +15,7 @@ bool has_only_a_slave(const lag::LagReading& reading) {
 
 // Empty if nothing is lost, or if only a missing permission hides it, which the consumers may well have.
 std::optional<lag::Gap> loss_in(const TriggerRead& read) {
+  if (read.gap && read.gap->is_denied) return std::nullopt;
   std::optional<lag::Gap> loss;
   for (const auto& reading : read.readings) {
     if (!reading) continue;

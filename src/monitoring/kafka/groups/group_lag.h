@@ -65,7 +65,8 @@ struct GroupLag {
   std::map<std::string, double> record_shares{};  // the same; only topics with many transaction markers are listed
   // With LagQuery::for_trigger. They have no partitions here, so the lag is only a lower bound.
   std::set<std::string> missing_topics{};
-  std::set<std::string> assigned_topics{};                       // the same; of the last assignment that was seen
+  bool hides_topic = false;                 // One of them may exist, because this user may not describe it.
+  std::set<std::string> assigned_topics{};  // the same; of the last assignment that was seen
   std::optional<std::chrono::milliseconds> offsets_retention{};  // with LagQuery::with_expiry
   bool expires_by_commit = false;                                // the same
 

@@ -70,6 +70,14 @@ void fill_log_edge(AdminClient& admin, const std::vector<PendingPartition>& part
   }
 }
 
+// The metadata omits a forbidden topic as it does a deleted one, but a request for its commit is denied.
+bool is_forbidden(AdminClient& admin, const std::string& group, const std::string& topic) {
+  const auto commits = admin.committed_offsets({{group, {{topic, 0}}}}).front();
+  return commits && std::ranges::any_of(*commits, [](const auto& one) {
+           return !one.second && one.second.error().code == Errc::permission_denied;
+         });
+}
+
 }  // namespace
 
 LagReader::LagReader(ConnectionSettings settings, Timeouts timeouts)
@@ -273,6 +281,7 @@ Result<GroupLag> LagReader::lay_out(const LagQuery& query, std::set<std::string>
     if (metadata.topics.contains(topic)) continue;
     if (!query.for_trigger) return std::unexpected(missing_topic_error(topic));
     group.missing_topics.insert(topic);
+    group.hides_topic = group.hides_topic || is_forbidden(admin_, query.group, topic);
   }
   for (const TopicPartition& partition : partitions_of(*topics, metadata)) {
     PartitionLag& one = group.partitions.emplace_back();

@@ -23,6 +23,7 @@ from kafka_broker import Broker, results
 from kdc import REALM, Realm
 from local_kafka import free_ports
 from support import ports as reserved
+from support.shifted_clock import ShiftedClock
 from support.waiting import eventually
 
 PASSWORD = "correct-horse"
@@ -302,6 +303,26 @@ def test_each_missing_permission_is_named(broker, gantry, name):
     eventually(lambda: "record ages need Read" in output())
     reading = json.loads(output())
     assert (reading["lag"], reading["oldest_age_ms"]) == (6, None)
+
+
+def test_a_forbidden_topic_never_counts_as_empty(broker, tmp_path, name):
+    hidden, removed = f"{name}.hidden", f"{name}.removed"
+    broker.backlog(name, [5], [5])
+    broker.backlog(hidden, [5])
+    for kind, resource in (("group", name), ("topic", name), ("topic", removed)):
+        allow(broker, "describe", kind, resource)
+    clock, gantry = ShiftedClock(tmp_path), Gantry(tmp_path)
+    gantry.env |= clock.environment
+    login = {"sasl": "plaintext", "username": "reader", "passwordFromEnv": PASSWORD, "dailyVisit": "false"}
+    with gantry.scaler() as scaler:
+        with_hidden, with_removed = (
+            scaler.trigger(broker.at["SASL"], name, topic=f"{name},{other}", **login) for other in (hidden, removed)
+        )
+        eventually(lambda: f"{removed} does not exist" in str(with_removed.value()))
+        assert f"{hidden} does not exist" in with_hidden.value()
+        clock.set(61 * 60)
+        eventually(lambda: with_removed.value() == 0)
+        assert f"{hidden} does not exist" in with_hidden.value()
 
 
 def test_up_scales_a_keda_manifest_from_zero_and_back(broker, gantry):
