@@ -135,7 +135,8 @@ TEST(Visits, AreDueOnceWhenAQueueWithoutACommitAppears) {
     int count = 0;
     Duration now = kSomeDay;
     for (const auto& queues : counts) {
-      if (!visits.update({now += 30s, kDailyVisit, false, has_members, queues}, "shop/billing")) continue;
+      now += 30s;
+      if (!visits.update({now, kDailyVisit, false, has_members, queues}, "shop/billing")) continue;
       visits.begin();
       ++count;
     }

@@ -241,7 +241,7 @@ def test_a_share_group_is_refused(broker, gantry, name):
 def test_a_group_whose_commits_advance_has_consumers(broker, scaler, name):
     """Flink assigns its partitions itself, so its group has no members."""
     broker.backlog(name, [0], [0])
-    trigger = scaler.trigger(broker.bootstrap, name, commitIntervalSeconds="300")
+    trigger = scaler.trigger(broker.bootstrap, name, commitIntervalSeconds="300", dailyVisit="false")
     assert trigger.value() == 0
     values = []
     for written in (100, 200, 300):
