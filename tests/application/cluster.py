@@ -44,7 +44,7 @@ class Cluster:
         for broker in self.brokers:
             self._create_users(broker.up().address)
         self.wait_until_in_sync()
-        self.second_broker = None
+        self.second_broker = self.second_address = None
 
     def _call(self, address, code, fields=None, body=None):
         texts = _texts(fields or {})
@@ -62,15 +62,23 @@ class Cluster:
         """It has no replicas. Both it and the replica set get these topics and groups."""
         host, port = self._network.host, ports.free(4) + 2
         settings = "brokerName=broker-b", f"brokerIP1={host}", f"bindAddress={host}", "autoCreateTopicEnable=false"
+        # By default, the broker itself would drop a part of the one-way messages that follow its pause.
+        settings += "waitTimeMillsInSendQueue=30000", "osPageCacheBusyTimeOutMills=30000"
         settings += *DEFAULTS, *self._security.broker_settings
         arguments = "broker", self._directory / "broker-b", port, self._nearby_namesrv, *settings
         self.second_broker = self._own(replicas.Server(*arguments, env=self._java, ready="The broker[")).up()
-        self._create_users(f"{host}:{port}")
-        for address in (self.master().address, f"{host}:{port}"):
+        self.second_address = f"{host}:{port}"
+        self._create_users(self.second_address)
+        for address in (self.master().address, self.second_address):
             self.create_topics(queues_by_topic, address)
             self.create_groups(groups, address)
         for topic in queues_by_topic:
             self.wait_for_route(topic, brokers=2)
+
+    def add_topic_to_second_broker(self, group: workload.Group) -> None:
+        self.create_topics({group.topic: 1}, self.second_address)
+        for address in (self.master().address, self.second_address):
+            self.create_groups([group], address)
 
     def _create_users(self, address):
         for name, user in self._security.users.items():

@@ -8,8 +8,10 @@ import contextlib
 import dataclasses
 import signal
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
+
+from support import busy_broker, codes, wire
 
 from . import promises, security, workload
 from .promises import Cost
@@ -25,6 +27,7 @@ SERVER_FREEZE_S = 15
 SLOW_HANDLER_S = 120
 MACHINE_LOST_S = 50
 BROKER_ABSENT_S = 35  # Every client refreshes its routes meanwhile.
+BROKER_PAUSE_S, ONEWAY_BURST = 7, 300
 
 
 @dataclasses.dataclass(frozen=True)
@@ -399,6 +402,46 @@ def restart_broker(system: System) -> dict[str, Cost]:
     outage_s = time.time() - stopped_at
     costs = promises.broker_outage(workload.KEYED_GROUPS, outage_s, changes_master=True)
     return {workload.KEYED: costs[workload.SHOP]} | {it.name: costs[it.name] for it in workload.KEYED_GROUPS}
+
+
+@contextlib.contextmanager
+def _waiting_offset_query(system: System, namesrv: str) -> Iterator[None]:
+    """Another client of the quiet producer's proxy, if it has one, waits for the second broker's admin threads."""
+    query = {"topic": workload.SIGNALS.topic, "queueId": "0", "bname": "broker-b"}
+    if system.security.admin:
+        query = wire.signed(query, b"", *system.security.admin)
+    with wire.Connection(namesrv if "proxy" in system.roles else system.cluster.second_address) as connection:
+        connection.socket.sendall(wire.request(codes.GET_MAX_OFFSET, query))
+        yield
+
+
+@event(40, weight=0)
+def busy_admin_threads(system: System) -> None:
+    """A frozen consumer occupies the second broker's admin threads. A producer that rarely sends must not notice."""
+    namesrv, topic = system.start_quiet_producer(), workload.SIGNALS.topic
+    busy = busy_broker.admin_threads_busy(system.cluster.second_address, topic, system.security.admin)
+    with busy, _waiting_offset_query(system, namesrv):
+        for _ in range(4):
+            time.sleep(3)
+            system.send(topic)
+        time.sleep(1)
+
+
+@event(40, weight=0)
+def pause_broker(system: System) -> dict[str, Cost]:
+    """The second broker pauses under a burst of one-way messages, which must all arrive."""
+    namesrv = system.start_quiet_producer()
+    system.cluster.second_broker.suspend()
+    try:
+        with _waiting_offset_query(system, namesrv):
+            for _ in range(ONEWAY_BURST):
+                system.send(workload.SIGNALS.topic, style="oneway", size=100_000)
+                time.sleep(BROKER_PAUSE_S / ONEWAY_BURST)
+    finally:
+        system.cluster.second_broker.resume()
+    groups = *workload.KEYED_GROUPS, workload.SIGNALS
+    costs = promises.broker_outage(groups, BROKER_PAUSE_S, changes_master=False)
+    return {workload.KEYED: costs[workload.SHOP]} | {it.name: costs[it.name] for it in groups}
 
 
 @event(30, weight=1)

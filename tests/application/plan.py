@@ -11,6 +11,7 @@ EVENTS_S = 130
 DEFAULT_SEED = "1"
 # Each takes a minute or two, so a run has at most one, after its other events.
 LONG_EVENTS = ("lose-machine", "rotate-keys", "slow-handler")
+NEED_SECOND_BROKER = ("restart-broker", "unordered-group", "busy-admin-threads", "pause-broker")
 
 # The conditions and the events of each scenario. All have every role. The events that may cost least come first,
 # because an event's allowance would excuse the next one too.
@@ -30,6 +31,7 @@ SCENARIOS = REGRESSIONS | {
         "kill-proxy:meshed,wait:10",
     ),
     "absent-broker": ("none", "other-namespace,add-broker,wait:10,unordered-group,wait:20,restart-broker,wait:40"),
+    "slow-broker": ("none", "add-broker,wait:10,busy-admin-threads,wait:10,pause-broker,wait:20"),
     "lost-machine": ("none", "lose-machine:slave,wait:10"),
     "rotated-keys": ("secured,distant", "rotate-keys"),
     "slow-handler": ("secured,distant", "slow-handler"),
@@ -77,7 +79,7 @@ def choose(seed="", scenario="", roles="", events="", conditions="", without_gan
     if "rotate-keys" in steps and "secured" not in conditions:
         raise ValueError("EVENTS: rotate-keys needs CONDITIONS=secured")
     for index, step in enumerate(steps):
-        if step in ("restart-broker", "unordered-group") and "add-broker" not in steps[:index]:
+        if step in NEED_SECOND_BROKER and "add-broker" not in steps[:index]:
             raise ValueError(f"EVENTS: {step} needs an earlier add-broker")
     is_without = without_gantry not in ("", "0")
     name = "-".join(filter(None, (scenario, seed, "without-gantry" * is_without)))

@@ -8,6 +8,8 @@ import threading
 import time
 import traceback
 
+from support.waiting import eventually
+
 from . import costs, watchers, workload
 from .cluster import Cluster
 from .network import Network
@@ -41,7 +43,7 @@ class System:
         self.roles, self.ledger = roles, ledger
         self._seed, self._directory, self._stack = seed, directory, stack
         self._pod_numbers = itertools.count()
-        self._streams = {topic: self._messages(topic) for topic in (*workload.QUEUES, *workload.KEYS)}
+        self._streams = {topic: self._messages(topic) for topic in (*workload.QUEUES, *workload.KEYS, "signals")}
         self._sending = threading.Lock()
         self.random = random.Random(f"{seed} targets")
         self.groups, self.queues = list(workload.GROUPS), dict(workload.QUEUES)
@@ -150,6 +152,22 @@ class System:
         for topic in workload.KEYS:
             self._traffic.append(self._every(workload.KEYED_INTERVAL_S, functools.partial(self.send, topic)))
 
+    def start_quiet_producer(self) -> str:
+        """Replaces the previous one, so that its next heartbeat is about 30 s away. Returns its name server."""
+        if workload.SIGNALS not in self.groups:
+            self.cluster.add_topic_to_second_broker(workload.SIGNALS)
+            self.add_group(workload.SIGNALS)
+        for old in self.pods.get(workload.QUIET, ()):
+            old.kill()
+        (pod,) = self.pods[workload.QUIET] = [self.start_pod(workload.QUIET)]
+        namesrv = pod.proxy.address if pod.proxy else self.cluster.namesrv
+        pod.command("produce", producer=workload.QUIET, namesrv=namesrv)
+        pod.wait_for_commands()
+        time.sleep(3)
+        first = self.send(workload.SIGNALS.topic)
+        eventually(lambda: (sent := self.ledger.messages.get(first)) and (sent.acknowledged_at or sent.error), first)
+        return namesrv
+
     def _messages(self, topic):
         choices = random.Random(f"{self._seed} {topic}")
         return (workload.draw_message(choices, topic, number) for number in itertools.count())
@@ -157,7 +175,8 @@ class System:
     def send(self, topic, **changes):
         with self._sending:
             message = next(self._streams[topic]) | self.message_changes | changes
-            self.pods["shop"][0].command("send", **message)
+            deployment = workload.QUIET if message["producer"] == workload.QUIET else "shop"
+            self.pods[deployment][0].command("send", **message)
             return message["key"]
 
     def stop_traffic(self):

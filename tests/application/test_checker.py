@@ -248,7 +248,7 @@ def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
             drawn.add(name)
             assert not EVENTS[name].rollback or f"{EVENTS[name].rollback}:{target}" in steps[index:]
     of_scenarios = {"stop-failures", "mix-flags", "unfit-group", "other-namespace", "unordered-group"}
-    assert drawn == set(EVENTS) - of_scenarios - {"add-broker", "restart-broker"}
+    assert drawn == set(EVENTS) - of_scenarios - {"add-broker", *plan.NEED_SECOND_BROKER}
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,8 @@ INTERVALS_S = {"orders": 0.25, "accounts": 0.5, "payments": 1.5, "renders": 1, "
 # The second one refreshes its routes promptly, so its pauses are the broker's and not the client's.
 SHOP, PROMPT = "shop", "prompt"
 KEYED = "keyed"  # It sends only once the cluster has a second broker.
-PRODUCERS = (SHOP, PROMPT, KEYED)
+QUIET = "quiet"  # It has a pod and a proxy of its own, and sends only when an event asks for it.
+PRODUCERS = (SHOP, PROMPT, KEYED, QUIET)
 SLOW_MS = 5000
 
 
@@ -81,6 +82,9 @@ KEYED_GROUPS = (
     Group("keyed-fifo", "direct", "fifo", FIFO_TOPIC),
 )
 
+# The quiet producer's topic, which only the second broker has.
+SIGNALS = Group("signals", "direct", "push", "signals")
+
 # The last four are transactions. An open one stays undecided at every check.
 ORDER_STYLES = {"plain": 70, "level": 6, "timer": 6, "commit": 9, "commit-at-check": 3, "rollback": 3, "open": 3}
 
@@ -109,6 +113,8 @@ def draw_message(random, topic, number):
             message |= {"work_ms": SLOW_MS, "fails": _pick(random, {"never": 3, "once": 1})}
         case "pings":
             message["producer"] = PROMPT
+        case "signals":
+            message["producer"] = QUIET
         case "shipments" | "parcels":
             message |= {"producer": KEYED, "style": "fifo" if topic == FIFO_TOPIC else "pinned"}
             message["shard"] = number % KEYS[topic]

@@ -146,10 +146,10 @@ class Scenario:
 class Driver:
     """The stock Java client. One JVM runs any number of scenarios, at the same time where asked to (Driver.java)."""
 
-    def __init__(self, directory, env=None):
+    def __init__(self, directory, env=None, prefix=()):
         self._names = map(str, itertools.count(1))
         self._running = {}
-        self._process = Process([SCRIPT, "driver", directory], env=env, stdin=True, on_line=self._deliver)
+        self._process = Process([*prefix, SCRIPT, "driver", directory], env=env, stdin=True, on_line=self._deliver)
 
     def _deliver(self, text):
         try:

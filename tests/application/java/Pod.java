@@ -173,6 +173,11 @@ public final class Pod {
                     log("acknowledged", "key=" + message.getKeys() + " queue=" + command.get("shard"));
                     return;
                 }
+                if (command.get("style").equals("oneway")) { // The application takes it for stored.
+                    client.sendOneway(message);
+                    log("acknowledged", "key=" + message.getKeys() + " queue=0");
+                    return;
+                }
                 SendResult result = send(message, command);
                 if (result.getSendStatus() == SendStatus.SEND_OK) {
                     // Two brokers have equal queue IDs, so the key stands for a pinned message's queue.
