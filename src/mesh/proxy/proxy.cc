@@ -328,9 +328,9 @@ class Proxy::Impl {
   Dispatcher dispatcher_{io_, scope_, pool_, held_, config_.request_timeout};
   RouteRules rules_{clusters_, config_.consumers_know_after};
   NameService names_{io_, clusters_, rules_, config_.failover_hold.has_value(),
-                     [this](const remoting::Peer& client, std::string_view broker) {
+                     [this](const remoting::Peer& client, bool is_cpp_client, std::string_view broker) {
                        listeners_.assign_port(broker);  // A route can name a broker before discovery does.
-                       return addresses_.address(client, broker);
+                       return addresses_.address(client, is_cpp_client, broker);
                      }};
   Router router_{{io_, scope_, config_, clusters_, rules_, pool_, held_, dispatcher_, recorder_}, names_};
   FilterStage filters_{{}, recorder_, [this](ActiveRequest&& request) { router_.route(std::move(request)); }};

@@ -9,6 +9,7 @@
 #include "base/shell_word.h"
 #include "net/clock.h"
 #include "proxy/discovery/broker_directory.h"
+#include "proxy/protocol/client_version.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 #include "rocketmq/gather.h"
@@ -58,13 +59,14 @@ asio::awaitable<std::string> NameService::keep_fifo_queues(std::string key, std:
   co_return wire::encode_body(*route);
 }
 
-View NameService::view_for(const remoting::Peer* client) const {
-  return {
-      [this, client](std::string_view broker) { return client == nullptr ? std::string() : address_(*client, broker); },
-      [this](std::string_view broker, std::string_view cluster) {
-        const Cluster* owner = clusters_.owner(broker);
-        return owner == nullptr || owner->name == cluster;  // null: it is new
-      }};
+View NameService::view_for(const remoting::Peer* client, bool is_cpp_client) const {
+  return {[this, client, is_cpp_client](std::string_view broker) {
+            return client == nullptr ? std::string() : address_(*client, is_cpp_client, broker);
+          },
+          [this](std::string_view broker, std::string_view cluster) {
+            const Cluster* owner = clusters_.owner(broker);
+            return owner == nullptr || owner->name == cluster;  // null: it is new
+          }};
 }
 
 std::vector<ClusterPtr> NameService::clusters_of(const routing::Route* sends, const routing::Route* reads) const {
@@ -82,7 +84,7 @@ asio::awaitable<Result<std::vector<routing::Queues>>> NameService::queues_of_top
   request.fields.add("topic", topic);
   auto asked = co_await ask(clusters_of(route, route), std::move(request));
   if (!asked) co_return std::unexpected(asked.error());
-  co_return queues_of(asked->answers, view_for(nullptr));
+  co_return queues_of(asked->answers, view_for(nullptr, false));
 }
 
 asio::awaitable<Result<NameService::Writable>> NameService::writable_of(std::string topic,
@@ -141,6 +143,7 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
   const auto sends = is_routed ? rules_.find(routing::kSends, topic, request) : nullptr;
   const auto reads = is_routed ? rules_.find(routing::kReads, topic, request) : nullptr;
   const auto whom = clusters_of(sends.get(), reads.get());
+  const bool is_cpp_client = is_cpp(request.command);
   auto asked = co_await ask(whom, std::move(request.command));
   if (!asked) co_return request.reply.fail(asked.error());
   if (asked->answers.empty()) {
@@ -148,7 +151,7 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
       co_return request.reply.send(rc::kTopicNotExist, fmt::format("no cluster is configured for topic {}", topic));
     co_return request.reply.send(std::move(asked->last));
   }
-  View view = view_for(request.from.get());
+  View view = view_for(request.from.get(), is_cpp_client);
   if (holds_sends_) {
     view.awaits_master = [this](std::string_view name) { return clusters_.had_master_within(name, kMasterAwaitedFor); };
   }

@@ -45,7 +45,7 @@ struct Explanation {
 class NameService {
  public:
   // Where a client that asks finds a broker.
-  using Address = std::function<std::string(const remoting::Peer& client, std::string_view broker)>;
+  using Address = std::function<std::string(const remoting::Peer& client, bool is_cpp_client, std::string_view broker)>;
   // With --failover-hold, routes show a master for this long after its loss. A client that refreshed its routes during a
   // switch would otherwise have no queues there until its next refresh, which is 30 s later.
   static constexpr std::chrono::seconds kMasterAwaitedFor{5};
@@ -78,7 +78,7 @@ class NameService {
                        const std::vector<routing::Queues>& all) const;
   // Gives a gRPC client's route the remembered queues as its order configuration, while one of their brokers is absent.
   boost::asio::awaitable<std::string> keep_fifo_queues(std::string key, std::string body);
-  View view_for(const remoting::Peer* client) const;
+  View view_for(const remoting::Peer* client, bool is_cpp_client) const;
   // route: null for all clusters.
   boost::asio::awaitable<Result<std::vector<routing::Queues>>> queues_of_topic(std::string topic,
                                                                                const routing::Route* route);
