@@ -51,6 +51,11 @@ void ConnectionManager::on_request(remoting::Request&& received, const std::stri
   if (request.is_on_broker_port && routing::routed_as(request.command.code) == routing::kSends) {
     request.broker = port_broker;  // An asynchronous Java send that is retried still names the first broker.
     if (connection.sends_to.empty()) connection.sends_to = port_broker;
+    if (absent_brokers_.contains(port_broker)) {
+      // It connected just before the port closed, as a client does that another replica has disconnected.
+      connection.session->client()->close();
+      accepted = fail(Errc::unavailable, "broker {} is unavailable", port_broker);
+    }
   }
   if (draining_.has_begun() && !draining_.admit(request)) return;
   if (accepted && requests_per_s_max_ > 0) accepted = check_rate(connection, request);
@@ -84,7 +89,8 @@ Result<void> ConnectionManager::check_rate(ClientConnection& connection, const A
               requests_per_s_max_);
 }
 
-void ConnectionManager::close_producers_of(std::string_view broker) {
+void ConnectionManager::close_producers_of(const std::string& broker) {
+  absent_brokers_.insert(broker);
   for (const auto& [id, connection] : connections_) {
     if (connection.sends_to == broker) connection.session->client()->close();  // on_disconnect() runs later.
   }

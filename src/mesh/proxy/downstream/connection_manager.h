@@ -7,7 +7,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <string_view>
+#include <set>
+#include <string>
 #include <unordered_map>
 
 #include "net/log_limit.h"
@@ -34,8 +35,10 @@ class ConnectionManager {
   void on_disconnect(std::uint64_t client_id);
   void drain(std::chrono::milliseconds linger, std::function<void()> done);  // See Draining::begin().
   void stop();
-  // Closes the connections that have sent messages on the broker's own port. Converted consumers keep their receipts.
-  void close_producers_of(std::string_view broker);
+  // Closes the connections that have sent messages on the broker's own port, and those that do so before the next call
+  // of admit_producers_of(). Converted consumers keep their receipts.
+  void close_producers_of(const std::string& broker);
+  void admit_producers_of(const std::string& broker) { absent_brokers_.erase(broker); }
 
   bool is_draining() const { return draining_.has_begun(); }
   const Counters& counters() const { return counters_; }
@@ -59,6 +62,7 @@ class ConnectionManager {
   BrokerPool& pool_;
   const std::uint32_t requests_per_s_max_;
   std::unordered_map<std::uint64_t, ClientConnection> connections_;
+  std::set<std::string> absent_brokers_;  // Their ports are closed.
   Draining draining_;
   Counters counters_;
   net::LogLimit rate_log_;

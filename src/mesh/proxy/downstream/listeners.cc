@@ -79,6 +79,7 @@ void Listeners::reopen_port(std::string_view broker) {
   listeners_.remove_if([](const Listener& one) { return one.is_withdrawn && one.server.stats().connections == 0; });
   if (const auto opened = open(closed->first, closed->second)) {
     spdlog::info("proxy: port {} serves broker {} again", closed->second, broker);
+    connections_.admit_producers_of(closed->first);
     closed_.erase(closed);
   } else if (log_limit_.admit()) {
     spdlog::error("proxy: broker {} has returned, but its port stays closed: {}", broker, opened.error().message);
@@ -121,6 +122,7 @@ void Listeners::assign_ports(const PortClaims::Names& all_brokers) {
 void Listeners::withdraw_port(const std::string& broker) {
   assigned_.erase(broker);
   closed_.erase(broker);
+  connections_.admit_producers_of(broker);
   addresses_.remove_broker_port(broker);
   stop_listening(broker);
 }

@@ -5,7 +5,7 @@ import json
 
 import pytest
 from support import gantry, java, ports, wire
-from support.codes import GET_BROKER_CLUSTER_INFO, GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC
+from support.codes import GET_BROKER_CLUSTER_INFO, GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, SEND_MESSAGE_V2
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(400)]
 BROKERS = "broker-a", "broker-b"
@@ -63,8 +63,11 @@ def test_chosen_queues_get_their_own_messages_and_other_sends_go_on(binary, peer
             wire.wait_until(lambda: all(stored(it) >= before[it] + 60 for it in routes), 120, f"sends to {broker}")
 
         wait_for_more("broker-b")
-        second.stop(60)
-        wait_for_more("broker-a")
+        with wire.Connection(f"127.0.0.1:{own[1].rpartition('=')[2]}") as late:
+            second.stop(60)
+            wait_for_more("broker-a")
+            with pytest.raises(ConnectionError):  # After an error response, an asynchronous send would not be retried.
+                late.call(SEND_MESSAGE_V2, {"a": "late", "b": "ports", "e": "0"}, b"x")
         start("broker-b")
         wait_for_routes()
         wait_for_more("broker-b")
