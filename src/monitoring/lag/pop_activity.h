@@ -4,7 +4,10 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lag/source.h"
@@ -18,9 +21,27 @@ struct PopBroker {
   bool has_retries = false;    // Their acknowledgements are counted under the retry topic's name.
 };
 
-// False only if every broker shows that nothing was delivered, acknowledged or renewed in the last minute.
-// Apache's proxy does not serve the counts, so there the deliveries alone decide.
+// Remembers when a group's offsets in a topic last changed. Pure.
+class OffsetMoves {
+ public:
+  using TimePoint = std::chrono::steady_clock::time_point;
+
+  // Whether they have changed in the last minute. At the first reading that is unknown, so it counts as a change.
+  bool update(const LagQuery& query, const LagReading& reading, TimePoint now);
+
+ private:
+  struct Last {
+    std::int64_t offsets_sum = 0;
+    TimePoint moved_at{};
+    TimePoint read_at{};
+  };
+
+  std::map<std::pair<std::string, std::string>, Last> groups_;
+};
+
+// False only if every broker shows that nothing was delivered, acknowledged or renewed in the last minute. Apache's proxy
+// serves neither count, so `have_offsets_moved` decides there.
 boost::asio::awaitable<bool> may_be_busy(boost::asio::io_context& io, rocketmq::AdminQueries admin,
-                                         std::vector<PopBroker> brokers, LagQuery query);
+                                         std::vector<PopBroker> brokers, LagQuery query, bool have_offsets_moved);
 
 }  // namespace gantry::lag

@@ -491,8 +491,10 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read_once(LagQuery query) {
     reading.subscribed_topics = subscriptions_.topics_of(query.group);
     // Members that have left look like unlisted ones for a while, and must not be started again for that.
     const bool have_left = !reading.consumers && subscriptions_.had_members_lately(query.group, net::steady_now_ms());
-    if (reading.omits_held_messages() && reading.gaps.empty() && !have_left)
-      reading.may_hold_messages = co_await may_be_busy(cluster_->io(), admin, std::move(pop_brokers), query);
+    if (reading.omits_held_messages() && reading.gaps.empty() && !have_left) {
+      const bool have_moved = offset_moves_.update(query, reading, std::chrono::steady_clock::now());
+      reading.may_hold_messages = co_await may_be_busy(cluster_->io(), admin, std::move(pop_brokers), query, have_moved);
+    }
   }
   reading.topic = std::move(topic);
   reading.group = std::move(group);

@@ -21,6 +21,7 @@
 #include "lag/held_reader.h"
 #include "lag/lite_groups.h"
 #include "lag/member_mode.h"
+#include "lag/pop_activity.h"
 #include "lag/report_reader.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
@@ -106,6 +107,7 @@ class RocketmqLag : public LagSource {
   LiteGroups lite_;
   GroupMemory memory_;
   RecentSubscriptions subscriptions_;
+  OffsetMoves offset_moves_;
   // The addresses that have refused the admin requests, with the time at which those are tried again.
   std::map<std::string, std::chrono::steady_clock::time_point> client_endpoints_;
   std::set<std::string> tell_retries_;  // addresses of brokers that told them when last asked
