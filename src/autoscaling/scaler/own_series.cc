@@ -124,7 +124,7 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, st
   }
   each("gantry_scaler_trigger_part_missing", SeriesType::gauge,
        "1 while a broker, partition, topic or storage counts as empty, because it has been missing for over an hour.",
-       [](const TriggerRecord& record) { return record.lacks_part ? std::optional(1.0) : std::nullopt; });
+       [](const TriggerRecord& record) { return std::optional(record.lacks_part ? 1.0 : 0.0); });
   each("gantry_scaler_trigger_scale_in_blocked", SeriesType::gauge,
        "1 while a lower bound keeps the workload above its minimum, without asking for more replicas.",
        [&](const TriggerRecord& record) { return std::optional(blocks_scale_in(record, replicas) ? 1.0 : 0.0); });

@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import re
 import threading
 import time
 import urllib.request
@@ -39,7 +40,7 @@ def reading(scaler, trigger):
 
 def raises_alert(scaler):
     with urllib.request.urlopen(f"http://{scaler.metrics}/metrics", timeout=30) as response:
-        return "\ngantry_scaler_trigger_part_missing{" in response.read().decode()
+        return bool(re.search(r"(?m)^gantry_scaler_trigger_part_missing\{.*\} 1$", response.read().decode()))
 
 
 def wait_for_an_hour(scaler, trigger, clock):

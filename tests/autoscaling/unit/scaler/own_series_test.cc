@@ -132,7 +132,6 @@ TEST(OwnSeries, GivenAllSeriesThenTheDocumentationNamesThemAndNoOther) {
   read->value.metrics.front().delay = scaling::DelayStatus{.target_s = 60, .wait_s = 5, .late_share = 0, .capacity = 5, .startup_s = 9, .pause_s = 2};
   read->value.metrics.push_back({"lag-seconds", 1.0, {}, {}});
   read->value.active = true;
-  read->lacks_part = true;
   trigger.delay.target_s = 60;
   read->gap = lag::Gap{lag::Gap::Kind::reports, "late"};
   objects.record({"orders", "shop", {}}, &trigger, &read, "", 1'000);
