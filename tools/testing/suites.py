@@ -30,8 +30,8 @@ WITHOUT_LONG_SIMULATIONS = ("-E", r"^unit\.(ScenariosLong/|Drawn)")
 PROXY_FAULTS = tuple(
     f"tests/mesh/peers/proxy/test_{name}.py" for name in ("proxy_faults", "proxy_replaced", "memory_limit")
 )
-# These wait for visits in real time, on a broker with a short retention.
-KAFKA_IDLE = "monitoring/peers/kafka/test_idle_workloads.py"
+# These wait for visits and for expiring offsets in real time.
+KAFKA_IDLE = tuple(f"tests/monitoring/peers/kafka/test_{name}.py" for name in ("doubts", "idle_workloads"))
 
 PURE_FOLDERS = tuple(
     name for name, folder in FOLDERS.items() if folder.pure and (ROOT / "tests" / folder.group / "unit" / name).is_dir()
@@ -148,7 +148,7 @@ PEERS = [
         "kafka",
         "monitoring/peers/kafka",
         "kafka source_kafka exporter init doctor up examples",
-        f"--ignore=tests/{KAFKA_IDLE}",
+        *(f"--ignore={file}" for file in KAFKA_IDLE),
     ),
     _python("lag", "monitoring/peers/lag", "lag backlog source_rocketmq doctor"),
     _python("pull-via-pop", "mesh/peers/pull_via_pop", "pull_via_pop proxy doctor", minutes=30),
@@ -158,7 +158,7 @@ PEERS = [
     _python("chaos", "failover/peers/chaos", CONTROLLER),
     _python("deploy", "deploy", "injection yaml settings doctor deploy tools"),
     _python("sources", "autoscaling/peers/sources", f"{SOURCES} {SIMULATOR} autoscaler workload up init doctor"),
-    _python("kafka-idle", KAFKA_IDLE, "kafka source_kafka triggers scaler"),
+    Suite("kafka-idle", "pytest", KAFKA_IDLE, ("kafka", "source_kafka", "triggers", "scaler")),
     _python("faults-controller", "failover/peers/controller", f"{CONTROLLER} doctor", alone=True),
     Suite("faults-proxy", "pytest", PROXY_FAULTS, ("proxy", "routing")),
 ]

@@ -113,6 +113,7 @@ def test_each_group_that_is_left_out_gets_a_true_reason(site, broker, name):
         eventually(lambda: broker.produce(name, [1]) or len(consumer.poll(1)), "shared record")
         join_as_connect_worker(broker, f"{name}.workers")
         done = site.init()
+    until_accepted(lambda: broker.admin.delete_consumer_groups([name]))  # Later tests count the share groups.
     assert {workload: groups_of(one) for workload, one in objects_of(done).items()} == {"masked": {f"{name}.masked": 1}}
     assert f"Group {name} is left out: group {name} is a share group" in done.stderr
     assert f"{name}.workers" not in done.stderr
