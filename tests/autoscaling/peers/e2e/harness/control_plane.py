@@ -161,7 +161,7 @@ class ControlPlane:
         try:  # The aggregator's proxy learns of that status through a watch, and responds with 503 until then.
             return self.api.find(f"/apis/{group}/{version}") is not None
         except ApiError as error:
-            if error.status != 503:
+            if error.status not in (401, 503):  # A server that has just started may not trust the aggregator yet.
                 raise
             return False
 
