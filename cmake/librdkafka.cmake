@@ -52,6 +52,8 @@ endfunction()
 
 gantry_add_librdkafka()
 gantry_patch_librdkafka()
+# After an update, check this file against rd_kafka_topic_destroy_final and rd_kafka_topic_partitions_remove.
+target_sources(rdkafka PRIVATE ${CMAKE_CURRENT_LIST_DIR}/librdkafka/release_topic.c)
 
 # See src/monitoring/kafka/client/shared_heap.h. After an update, check that it frees no memory from other functions.
 foreach(function malloc calloc realloc free strdup strndup)

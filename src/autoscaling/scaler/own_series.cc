@@ -15,6 +15,7 @@ using prometheus::SeriesType;
 
 namespace {
 constexpr std::size_t kTextBytesMax = 16 << 20;
+constexpr std::size_t kTriggerBytes = 8 << 10;  // More than the series of most triggers need.
 
 std::string trigger_labels(const TriggerRecord& record) {
   if (!record.subject.empty()) {
@@ -68,6 +69,7 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, st
                        const Replicas& replicas) {
   const auto exported = exported_triggers(objects, now_ms, replicas);
   prometheus::TextWriter writer(kTextBytesMax);
+  writer.reserve(exported.size() * kTriggerBytes);
   const auto single = [&](const char* name, const char* help, std::size_t value) {
     writer.family(name, SeriesType::gauge, help);
     writer.sample("", value);

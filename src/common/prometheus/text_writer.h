@@ -1,6 +1,7 @@
 // The text that Prometheus scrapes. Rule: https://prometheus.io/docs/instrumenting/exposition_formats/, version 0.0.4.
 #pragma once
 
+#include <algorithm>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -25,6 +26,9 @@ std::string labels(std::initializer_list<Label> pairs);
 class TextWriter {
  public:
   explicit TextWriter(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  // A long text that grows by doubling leaves as much again in freed buffers. Unused room costs no memory.
+  void reserve(std::size_t bytes) { text_.reserve(std::min(bytes, bytes_max_)); }
 
   // Begins a family; HELP and TYPE are written with its first sample, so a family without samples leaves no trace.
   void family(std::string_view name, SeriesType type, std::string_view help);

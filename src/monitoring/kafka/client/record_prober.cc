@@ -7,13 +7,16 @@
 #include "kafka/client/admin_responses.h"
 #include "kafka/client/handle_closer.h"
 
+extern "C" void gantry_release_topic(rd_kafka_topic_t* topic);  // See cmake/librdkafka/release_topic.c.
+
 namespace gantry::kafka {
 namespace {
 
 constexpr std::size_t kPartitionsPerRound = 100;
 constexpr std::size_t kFetchBytes = 16'384;  // of each partition
 constexpr std::size_t kRecordOverheadBytes = 16;
-constexpr std::size_t kOpenTopicsMax = 5'000;          // then the handle is replaced
+constexpr std::size_t kOpenPartitionsMax = 200;  // beside those of the topics that a round needs
+constexpr std::size_t kOpenPartitionBytes = 2 << 10;
 constexpr std::size_t kFetchedRecordsBytes = 2 << 20;  // an estimate of what a client holds while it fetches
 constexpr std::chrono::seconds kFetcherIdleAfter{75};
 constexpr std::chrono::milliseconds kMemoryCheckInterval{20};
@@ -28,6 +31,17 @@ FetchRound take_round(std::set<Position>& positions) {
     next = round.emplace(next->partition, next->offset).second ? positions.erase(next) : std::next(next);
   }
   return round;
+}
+
+// A round can need two topics of the largest size: the end of one, and the start of the next.
+std::size_t fetcher_bytes(const ClusterMetadata& cluster, bool uses_tls) {
+  std::size_t all = 0, largest = 0;
+  for (const auto& [name, partitions] : cluster.topics) {
+    all += partitions.size();
+    largest = std::max(largest, partitions.size());
+  }
+  const std::size_t open = std::min(all, kOpenPartitionsMax + (2 * largest));
+  return client_bytes(cluster, uses_tls) + kFetchedRecordsBytes + (open * kOpenPartitionBytes);
 }
 
 // Gives `record` to the positions of its partition that the fetch has reached. Returns whether the next one is so near
@@ -48,8 +62,8 @@ bool answer_reached(const TopicPartition& partition, const NextRecord& record, s
 // One librdkafka consumer with a fixed isolation level.
 class RecordProber::Fetcher {
  public:
-  Fetcher(ClientContext& context, const std::string& brokers, NextRecord::Kind finds)
-      : context_(context), brokers_(brokers), finds_(finds) {}
+  Fetcher(const RecordProber& prober, NextRecord::Kind finds)
+      : prober_(prober), context_(prober.context_), finds_(finds) {}
   ~Fetcher() { close(); }
 
   void close() {
@@ -79,10 +93,9 @@ class RecordProber::Fetcher {
 
  private:
   Result<void> open() {
-    if (topics_.size() > kOpenTopicsMax) close();
     if (!handle_) {
       const char* isolation = finds_ == NextRecord::Kind::committed ? "read_committed" : "read_uncommitted";
-      auto handle = Handle::open(context_, {{"bootstrap.servers", brokers_},
+      auto handle = Handle::open(context_, {{"bootstrap.servers", prober_.brokers_},
                                             {"isolation.level", isolation},
                                             {"enable.partition.eof", "true"},
                                             {"auto.offset.reset", "error"},
@@ -101,8 +114,10 @@ class RecordProber::Fetcher {
   // Moves positions from `round`, and nearby ones from `later`, to `found`. An error applies to what remains in `round`.
   Result<void> fetch_round(FetchRound& round, std::set<Position>& later, NextRecords& found) {
     if (auto opened = open(); !opened) return opened;
-    if (auto opened = open_topics(round); !opened) return opened;
+    // This also caches the topics' leaders, so opening them needs no request.
     if (auto skipped = skip_unreadable(round, found); !skipped) return skipped;
+    release_topics_except(round);
+    if (auto opened = open_topics(round); !opened) return opened;
     std::set<TopicPartition> fetching;
     for (const auto& [partition, offset] : round) {
       rd_kafka_consume_start_queue(topics_.at(partition.topic).get(), partition.id, offset, handle_->queue());
@@ -133,11 +148,24 @@ class RecordProber::Fetcher {
     return {};
   }
 
+  // An open topic costs memory and CPU time for each of its partitions, also for those that are not fetched.
+  void release_topics_except(const FetchRound& round) {
+    std::size_t open = 0;
+    for (const auto& [name, topic] : topics_) {
+      const auto known = prober_.cluster_->topics.find(name);
+      open += known == prober_.cluster_->topics.end() ? 1 : known->second.size();
+    }
+    if (open <= kOpenPartitionsMax) return;
+    decltype(topics_) needed;
+    for (const auto& [partition, offset] : round) needed.insert(topics_.extract(partition.topic));
+    for (auto& [name, topic] : std::exchange(topics_, std::move(needed))) gantry_release_topic(topic.release());
+  }
+
   Result<void> open_topics(const FetchRound& round) {
     for (const auto& [partition, offset] : round) {
       auto& topic = topics_[partition.topic];
       if (!topic) topic.reset(rd_kafka_topic_new(handle_->client(), partition.topic.c_str(), nullptr));
-      if (!topic) return std::unexpected(handle_->error_of(rd_kafka_last_error()));
+      if (!topic) return std::unexpected(handle_->error_of(rd_kafka_last_error()));  // The handle is then closed.
     }
     return {};
   }
@@ -173,8 +201,8 @@ class RecordProber::Fetcher {
     while (auto* message = rd_kafka_consume_queue(handle_->queue(), 0)) rd_kafka_message_destroy(message);
   }
 
+  const RecordProber& prober_;
   ClientContext& context_;
-  const std::string& brokers_;
   NextRecord::Kind finds_;
   HandleCloser closer_;
   std::unique_ptr<Handle> handle_;
@@ -183,8 +211,8 @@ class RecordProber::Fetcher {
 
 RecordProber::RecordProber(ClientContext& context)
     : context_(context),
-      committed_(std::make_unique<Fetcher>(context, brokers_, NextRecord::Kind::committed)),
-      uncommitted_(std::make_unique<Fetcher>(context, brokers_, NextRecord::Kind::in_open_transaction)) {}
+      committed_(std::make_unique<Fetcher>(*this, NextRecord::Kind::committed)),
+      uncommitted_(std::make_unique<Fetcher>(*this, NextRecord::Kind::in_open_transaction)) {}
 
 RecordProber::~RecordProber() = default;
 
@@ -200,8 +228,8 @@ void RecordProber::end() {
     last_needed_at_ = Clock::now();
     fetch_memory_.reset();
     if (is_regular)
-      idle_memory_ = ClientMemory::of_process().reserve(
-          ClientMemory::Use::spare, client_bytes(*cluster_, context_.settings.tls) + kFetchedRecordsBytes);
+      idle_memory_ =
+          ClientMemory::of_process().reserve(ClientMemory::Use::spare, fetcher_bytes(*cluster_, context_.settings.tls));
     if (!idle_memory_) close();
   }
   first_probe_at_.reset();
@@ -227,8 +255,7 @@ bool RecordProber::reserve_memory() {
   if (!first_probe_at_) first_probe_at_ = Clock::now();
   if (idle_memory_) fetch_memory_ = std::move(idle_memory_);
   while (!fetch_memory_) {
-    fetch_memory_ =
-        ClientMemory::of_process().reserve(use_, client_bytes(*cluster_, context_.settings.tls) + kFetchedRecordsBytes);
+    fetch_memory_ = ClientMemory::of_process().reserve(use_, fetcher_bytes(*cluster_, context_.settings.tls));
     const bool may_wait = use_ == ClientMemory::Use::reading && !context_.cancelled &&
                           Clock::now() - *first_probe_at_ < context_.timeouts.connect;
     if (fetch_memory_ || !may_wait) break;

@@ -135,7 +135,7 @@ void WaitTracker::store(const LogEnds& probes, const NextRecords& records, Clock
       partition.probe_error.reset();
       leaves_gaps_ |= record->offset >= end;
     } else {
-      partition.probe_error = record.error();
+      partition.probe_error = std::make_unique<Error>(record.error());
     }
   }
 }

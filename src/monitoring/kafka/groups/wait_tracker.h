@@ -8,6 +8,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -59,7 +60,7 @@ class WaitTracker {
     bool is_doubtful = false;                       // Nothing shows yet that this reading's lag holds a record.
 
     std::optional<Probe> probe;  // the last one that succeeded; the group may have moved on since
-    std::optional<Error> probe_error;
+    std::unique_ptr<Error> probe_error;
     std::optional<Clock::time_point> probed_at;
 
     std::int64_t next_offset() const;  // the position, after what is known to hold no record

@@ -283,7 +283,9 @@ Result<GroupLag> LagReader::lay_out(const LagQuery& query, std::set<std::string>
     group.missing_topics.insert(topic);
     group.hides_topic = group.hides_topic || is_forbidden(admin_, query.group, topic);
   }
-  for (const TopicPartition& partition : partitions_of(*topics, metadata)) {
+  const auto partitions = partitions_of(*topics, metadata);
+  group.partitions.reserve(partitions.size());
+  for (const TopicPartition& partition : partitions) {
     PartitionLag& one = group.partitions.emplace_back();
     one.partition = partition;
     one.leader = metadata.leader_of(partition);
