@@ -42,7 +42,7 @@ struct ClusterPoolConfig {
   std::chrono::milliseconds reading_max_age{2'000};
   std::chrono::milliseconds persistent_after = triggers::kPersistentAfter;  // see marked_lag.h
   std::chrono::milliseconds idle_after{600'000};  // a cluster that nobody asked for is disconnected
-  std::size_t clusters_max = 256;                 // then resource_exhausted
+  std::size_t clusters_min = 256;                 // Served while there is memory, however small its limit.
   std::set<std::string> retired_brokers{};        // see backlog/retired.h
 };
 
@@ -72,8 +72,10 @@ class ClusterPool {
   struct Entry {
     PooledCluster pooled;
     std::string access_key, secret_key;
-    std::chrono::steady_clock::time_point used_at;
+    std::chrono::steady_clock::time_point opened_at, used_at;
   };
+  bool has_room_for_user(std::chrono::steady_clock::time_point now) const;
+
   boost::asio::io_context& io_;
   ClusterPoolConfig config_;
   std::map<ClusterAddress, Entry> clusters_;  // the keys of credentials with a name are left out

@@ -40,13 +40,13 @@ const MemoryLimit& process_memory_limit() {
 
 std::size_t memory_limit_bytes() { return process_memory_limit().bytes; }
 
-bool is_memory_nearly_full() {
+bool is_memory_nearly_full([[maybe_unused]] std::size_t more_bytes) {
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
   return false;  // Most of the memory is the sanitizer's.
 #else
   std::size_t mapped_pages = 0, resident_pages = 0, file_pages = 0;
   std::ifstream("/proc/self/statm") >> mapped_pages >> resident_pages >> file_pages;
-  return bytes_of_pages(resident_pages - file_pages) > memory_limit_bytes() / 10 * 9;
+  return bytes_of_pages(resident_pages - file_pages) + more_bytes > memory_limit_bytes() / 10 * 9;
 #endif
 }
 

@@ -1,8 +1,10 @@
 """The RocketMQ and Prometheus sources with many sets of credentials. The Kafka suite has its own such tests."""
 
+import itertools
 import pathlib
 import re
 import ssl
+import time
 
 import pytest
 from harness.certificates import Authority
@@ -10,9 +12,9 @@ from support.scaler_calls import Scaler
 from support.usage import peak_memory_bytes
 
 
-@pytest.mark.parametrize(("limit_mib", "served"), [(256, 256), (270, 270), (1, 1)])
+@pytest.mark.parametrize(("limit_mib", "at_once", "at_least"), [(256, 256, 600), (270, 270, 600), (1, 1, 1)])
 def test_rocketmq_users_follow_the_memory_limit(
-    spawn_gantry, gantry, eventually, monkeypatch, tmp_path, limit_mib, served
+    spawn_gantry, gantry, eventually, monkeypatch, tmp_path, limit_mib, at_once, at_least
 ):
     log = spawn_gantry("broker", "--namesrv-listen=127.0.0.1:0", "--listen=127.0.0.1:0", f"--data={tmp_path / 'data'}")
     address = eventually(lambda: re.search(r"127\.0\.0\.1:\d+", log.read_text()))[0]
@@ -25,8 +27,16 @@ def test_rocketmq_users_follow_the_memory_limit(
         def lag_of(number):
             return scaler.value(f"app-{number}", trigger | {"accessKeyFromEnv": f"key-{number}"})
 
-        assert {lag_of(number) for number in range(served)} == {3}
+        def is_served(number):
+            if lag_of(number) != 3:
+                time.sleep(1.1)  # A user that is still connecting counts with its largest size.
+            return lag_of(number) == 3
+
+        assert {lag_of(number) for number in range(at_once)} == {3}
+        served = next(number for number in itertools.count(at_once) if not is_served(number))
+        assert served >= at_least
         assert f"raise the scaler's GANTRY_MEMORY_LIMIT_MIB, which is {limit_mib} MiB" in lag_of(served)
+        assert served == 1 or peak_memory_bytes(scaler.process.pid) < 0.8 * (limit_mib << 20)
         assert lag_of(0) == 3
 
 
