@@ -9,6 +9,9 @@
 #include <boost/asio/ssl/host_name_verification.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "net/handshake_queue.h"
+#include "net/tls_record.h"
+
 namespace gantry::http {
 
 namespace asio = boost::asio;
@@ -16,6 +19,8 @@ namespace ssl = boost::asio::ssl;
 using boost::system::error_code;
 
 namespace {
+
+constexpr std::size_t kHelloBytes = 4'096;  // The handshake itself reads the rest of a longer ClientHello.
 
 std::vector<std::string> entries_of(X509_NAME* name, int nid) {
   std::vector<std::string> values;
@@ -47,7 +52,13 @@ asio::awaitable<error_code> Stream::accept_handshake() {
       return true;
     });
   }
-  co_await tls_->async_handshake(ssl::stream_base::server, asio::redirect_error(asio::use_awaitable, error));
+  auto awaited = asio::redirect_error(asio::use_awaitable, error);
+  std::string hello(kHelloBytes, '\0');
+  hello.resize(co_await tcp_.async_read_some(asio::buffer(hello), awaited));
+  if (error) co_return error;
+  co_await asio::async_initiate<const asio::use_awaitable_t<>&, void()>(
+      [this](auto resume) { net::queue_handshake(get_executor(), std::move(resume)); }, asio::use_awaitable);
+  co_await tls_->async_handshake(ssl::stream_base::server, asio::buffer(hello), awaited);
   co_return error;
 }
 
@@ -63,8 +74,11 @@ asio::awaitable<error_code> Stream::connect_handshake(std::string host) {
 }
 
 void Stream::read_some(asio::mutable_buffer to, Done done) {
-  if (tls_) return tls_->async_read_some(to, std::move(done));
-  tcp_.async_read_some(to, std::move(done));
+  if (!tls_) return tcp_.async_read_some(to, std::move(done));
+  tls_->async_read_some(to, [this, to, done = std::move(done)](error_code error, std::size_t bytes) mutable {
+    const std::span room(static_cast<char*>(to.data()), to.size());
+    done(error, error ? bytes : bytes + net::read_received_records(tls_->native_handle(), room.subspan(bytes)));
+  });
 }
 
 void Stream::write_some(asio::const_buffer from, Done done) {

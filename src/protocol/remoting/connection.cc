@@ -120,8 +120,11 @@ void Connection::read() {
     if (self->state_ == State::closed) return self->received_.discard();
     if (self->state_ == State::open && !self->paused_) self->read();
   };
-  if (tls_) return tls_->async_read_some(asio::buffer(room.data(), room.size()), std::move(done));
-  socket_.async_read_some(asio::buffer(room.data(), room.size()), std::move(done));
+  if (!tls_) return socket_.async_read_some(asio::buffer(room.data(), room.size()), std::move(done));
+  tls_->async_read_some(asio::buffer(room.data(), room.size()),
+                        [tls = tls_->native_handle(), room, done = std::move(done)](error_code error, std::size_t bytes) {
+                          done(error, error ? bytes : bytes + net::read_received_records(tls, room.subspan(bytes)));
+                        });
 }
 
 void Connection::on_read(std::size_t bytes) {

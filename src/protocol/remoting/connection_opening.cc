@@ -3,6 +3,7 @@
 #include <boost/asio/read.hpp>
 
 #include "net/endpoint.h"
+#include "net/handshake_queue.h"
 #include "net/proxy_protocol.h"
 #include "remoting/connection.h"
 #include "remoting/first_byte.h"
@@ -69,8 +70,11 @@ void Connection::sniff(std::shared_ptr<const OtherProtocol> other) {
         return self->shut({Errc::unauthenticated, "a plain connection, and this port wants TLS; see --tls-required"});
       return self->open();
     }
-    self->tls_ = std::make_unique<Tls>(self->socket_, self->tls_context_->native());
-    self->handshake(asio::ssl::stream_base::server, {});
+    net::queue_handshake(self->socket_.get_executor(), [self] {
+      if (self->state_ == State::closed) return;
+      self->tls_ = std::make_unique<Tls>(self->socket_, self->tls_context_->native());
+      self->handshake(asio::ssl::stream_base::server, {});
+    });
   });
 }
 
