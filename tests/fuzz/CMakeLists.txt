@@ -45,7 +45,7 @@ set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* x
     backlog/filter
     kafka/config/jaas_config kafka/security/kerberos kafka/security/memory_file
     messaging/*
-    net/alarm net/endpoint net/proxy_protocol net/scope net/spawn
+    net/alarm net/endpoint net/handshake_queue net/proxy_protocol net/scope net/spawn
     prometheus/text_reader prometheus/text_writer
     proxy/protocol/named_broker proxy/protocol/request_table proxy/protocol/store_hosts
     proxy/router/cluster_answers proxy/router/strict_order
@@ -54,7 +54,7 @@ set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* x
     raft/log_format raft/log_replay
     rocketmq/client_endpoint
     route_config/envoy_* route_config/mesh_file
-    rpc/call rpc/call_counts rpc/connection rpc/framing rpc/metadata rpc/status
+    rpc/call rpc/call_counts rpc/connection rpc/framing rpc/large_messages rpc/metadata rpc/status
     source_rocketmq/rocketmq_trigger triggers/option_reader)
 protobuf_generate_cpp(messages headers ${GANTRY_ROOT}/proto/xds_resources.proto ${GANTRY_ROOT}/proto/xds_discovery.proto)
 protobuf_generate_cpp(v2_messages v2_headers ${GANTRY_ROOT}/proto/messaging/rocketmq_v2.proto)

@@ -85,4 +85,5 @@ FUZZ_TARGET(input) {
   FUZZ_CHECK(server->is_closed && server->gone == server->calls.size());
   FUZZ_CHECK(server->shared.calls.used() == 0);
   FUZZ_CHECK(server->shared.unfinished_bytes.used() == 0 && server->shared.unsent_bytes.used() == 0);
+  FUZZ_CHECK(server->shared.large_messages.used() == 0);
 }

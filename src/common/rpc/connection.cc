@@ -128,6 +128,8 @@ Connection::Connection(asio::io_context& io, asio::ip::tcp::socket socket, std::
       overdue_(io, [this] { look_for_overdue(); }) {}
 
 Connection::~Connection() {
+  closed_ = true;
+  streams_.clear();  // Their claims make room for other streams.
   if (session_ != nullptr) nghttp2_session_del(session_);
 }
 
@@ -275,6 +277,7 @@ void Connection::read_messages(Stream& stream) {
     if (!message) return call->finish(to_status(message.error()));
     if (!*message) break;
     stream.due = Clock::time_point::max();
+    stream.claim.reset();
     if (call->on_message) call->on_message(std::move(**message));
   }
   if (!stream.ended || !call || !call->is_open() || call->paused_) return;
@@ -288,18 +291,43 @@ void Connection::message_bytes(Stream& stream, std::string_view bytes) {
   const auto call = stream.call;
   call->reader_.add(bytes);
   read_messages(stream);
+  claim_room(stream);
+  const bool waits = stream.claim && !stream.claim->is_granted();
   stream.window_bytes += bytes.size();
-  if (!call->paused_) nghttp2_session_consume_stream(session_, call->stream_, std::exchange(stream.window_bytes, 0));
+  if (!call->paused_ && !waits)
+    nghttp2_session_consume_stream(session_, call->stream_, std::exchange(stream.window_bytes, 0));
   unfinished_bytes_.give_back(std::exchange(stream.unfinished_bytes, 0));
   const std::size_t pending = call->reader_.pending_bytes();
   if (pending == 0) return;
-  if (call->is_open() && unfinished_bytes_.take(pending)) {
-    stream.unfinished_bytes = pending;
+  std::size_t held = pending;
+  if (waits) {
+    held = std::max<std::size_t>(pending, limits_.stream_window_bytes);  // This bounds the number of waiting streams.
+  } else if (stream.claim) {
+    held -= std::min(pending, call->reader_.next_bytes());
+  }
+  if (call->is_open() && (held == 0 || unfinished_bytes_.take(held))) {
+    stream.unfinished_bytes = held;
     if (stream.due == Clock::time_point::max()) await_caller(stream);
     return;
   }
+  stream.claim.reset();
   call->finish({Code::resource_exhausted, "too many requests are not whole yet, the most that this server keeps"});
   call->reader_.clear();
+}
+
+// Messages that took room as their parts came could fill it before any of them is whole.
+void Connection::claim_room(Stream& stream) {
+  Call& call = *stream.call;
+  const std::size_t bytes = call.reader_.next_bytes();
+  if (stream.claim || !call.is_open() || call.paused_ || bytes <= limits_.stream_window_bytes) return;
+  auto on_granted = [this, &stream, &call, bytes] {
+    if (closed_) return;
+    call.reader_.reserve_next();
+    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, call.stream_, static_cast<std::int32_t>(bytes));
+    await_caller(stream);
+    resume_reading(call.stream_);
+  };
+  stream.claim = table_->budgets().large_messages.claim(this, bytes, std::move(on_granted));
 }
 
 // Posted, because the handler may call this from its on_message.
@@ -343,7 +371,7 @@ void Connection::look_for_overdue() {
     const bool has_deadline = open && stream.call->deadline_;
     if (has_deadline && *stream.call->deadline_ <= now) {
       stream.call->finish({Code::deadline_exceeded, "the deadline of the call has passed"});
-    } else if (open && stream.call->paused_) {
+    } else if (open && (stream.call->paused_ || (stream.claim && !stream.claim->is_granted()))) {
       stream.due = Clock::time_point::max();  // The client is waiting for us.
     } else if (stream.due <= now && open) {
       stream.call->finish(
@@ -425,6 +453,7 @@ void Connection::stream_closed(std::int32_t id) {
   const std::string_view in_response = stream.call->last_response_status_;
   count_call(stream.counts, code == Code::ok && !in_response.empty() ? in_response : status_name(code));
   unfinished_bytes_.give_back(stream.unfinished_bytes + stream.metadata_bytes);
+  stream.claim.reset();
   drop_unsent(*stream.call);
   stream.call->reader_.clear();  // who serves the call may keep it
   stream.call->gone_ = true;

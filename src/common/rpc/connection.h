@@ -15,6 +15,7 @@
 #include "rpc/budget.h"
 #include "rpc/call.h"
 #include "rpc/call_counts.h"
+#include "rpc/large_messages.h"
 #include "rpc/server.h"
 
 namespace gantry::rpc {
@@ -22,9 +23,13 @@ namespace gantry::rpc {
 // What all connections of a server share.
 struct Budgets {
   explicit Budgets(const ServerLimits& limits)
-      : calls(limits.calls), unfinished_bytes(limits.unfinished_bytes), unsent_bytes(limits.unsent_bytes) {}
+      : calls(limits.calls),
+        unfinished_bytes(limits.unfinished_bytes),
+        unsent_bytes(limits.unsent_bytes),
+        large_messages(limits.unfinished_bytes.all_max / 2) {}
 
   Budget calls, unfinished_bytes, unsent_bytes;
+  LargeMessages large_messages;
 };
 
 struct Method {
@@ -78,6 +83,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::size_t metadata_bytes = 0;                    // taken from the budget of unfinished bytes
     std::size_t window_bytes = 0;                      // received, and not yet returned to the flow-control window
     std::size_t unfinished_bytes = 0;                  // taken of the budget
+    std::unique_ptr<LargeMessages::Claim> claim;       // for the message that is arriving, if it exceeds the window
     Clock::time_point due = Clock::time_point::max();  // until then the caller has to go on: see caller_timeout
     bool admitted = false;
     bool ended = false;  // by the caller
@@ -91,6 +97,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void begin_call(std::int32_t id, Stream& stream);
   void read_messages(Stream& stream);
   void message_bytes(Stream& stream, std::string_view bytes);
+  void claim_room(Stream& stream);
   void resume_reading(std::int32_t id);
   void drop_unsent(Call& call);
   void give_up(Call& call);  // its caller does not take what it is sent

@@ -18,13 +18,19 @@ std::string frame_message(std::string_view message) {
   return framed;
 }
 
+std::size_t MessageReader::next_bytes() const {
+  if (pending_.size() < kPrefixBytes) return 0;
+  std::uint32_t size = 0;
+  for (std::size_t i = 1; i < kPrefixBytes; ++i) size = (size << 8) | static_cast<unsigned char>(pending_[i]);
+  return kPrefixBytes + size;
+}
+
 Result<std::optional<std::string>> MessageReader::next() {
   if (pending_.size() < kPrefixBytes) return std::nullopt;
   if (pending_[0] != 0) {
     return fail(Errc::unimplemented, "compressed messages are not supported; send them as they are (identity)");
   }
-  std::uint32_t size = 0;
-  for (std::size_t i = 1; i < kPrefixBytes; ++i) size = (size << 8) | static_cast<unsigned char>(pending_[i]);
+  const std::size_t size = next_bytes() - kPrefixBytes;
   if (size > message_bytes_max_) {
     return fail(Errc::resource_exhausted, "a message of {} bytes is larger than {}, the most that is taken", size,
                 message_bytes_max_);

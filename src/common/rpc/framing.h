@@ -26,6 +26,8 @@ class MessageReader {
   Result<std::optional<std::string>> next();
   bool empty() const { return pending_.empty(); }  // nothing half received
   std::size_t pending_bytes() const { return pending_.size(); }
+  std::size_t next_bytes() const;  // of the next message with its prefix; 0 until the prefix is there
+  void reserve_next() { pending_.reserve(next_bytes()); }
   void clear() { std::string().swap(pending_); }  // gives its memory back, too
 
  private:

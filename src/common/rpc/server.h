@@ -26,7 +26,8 @@ struct ServerLimits {
   // address, with two streams for each external-push trigger. A caller is told what is the most of one connection.
   BudgetLimits calls{50'000, 20'000, 32};
   std::size_t message_bytes_max = 256 * 1024;
-  // Of requests that are not whole yet; a call whose bytes find no room ends with RESOURCE_EXHAUSTED.
+  // Of requests that are not whole yet; a call whose bytes find no room ends with RESOURCE_EXHAUSTED. Messages that exceed
+  // the stream's window get half as much again, and wait until it has room for them. Meanwhile their window counts here.
   BudgetLimits unfinished_bytes{16 << 20, 4 << 20, 8 << 10};
   // Of answers that the caller does not take; a call whose answer finds no room is reset.
   BudgetLimits unsent_bytes{16 << 20, 4 << 20, 8 << 10};

@@ -119,7 +119,7 @@ class FrontEnd::Impl {
                        .unfinished_bytes = memory_limits(limits),
                        .unsent_bytes = memory_limits(limits),
                        .caller_timeout = limits.frame_timeout,
-                       .stream_window_bytes = kMiB},
+                       .stream_window_bytes = 128 * kKiB},
             .optional_tls = [this] { return tls(); },
             .proxy_protocol_from = limits.proxy_protocol_from,
             .drain_notice = std::chrono::seconds(1),
