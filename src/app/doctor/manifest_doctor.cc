@@ -1,27 +1,23 @@
 #include "doctor/manifest_doctor.h"
 
 #include <algorithm>
-#include <array>
+#include <functional>
+#include <utility>
 
 #include "base/list_text.h"
 #include "doctor/fallback_advice.h"
 #include "doctor/manifest_advice.h"
-#include "init/blocking.h"
-#include "init/live_group.h"
+#include "doctor/trigger_readings.h"
 #include "init/setting_risks.h"
 #include "init/workload.h"
 #include "kube/candidates.h"
 #include "kube/environment.h"
 #include "policy_file/objects.h"
-#include "source_kafka/source.h"
 #include "source_kafka/trigger_options.h"
-#include "source_rocketmq/source.h"
-#include "triggers/default_settings.h"
 #include "triggers/formula.h"
 #include "triggers/group_share.h"
 #include "triggers/manifest_trigger.h"
 #include "triggers/modelled_trigger.h"
-#include "triggers/trigger_reader.h"
 
 namespace gantry::doctor {
 namespace {
@@ -65,12 +61,13 @@ std::string gantry_source_of(const kube::Trigger& trigger, bool is_hpa) {
 
 bool is_resource_trigger(const kube::Trigger& trigger) { return trigger.type == "cpu" || trigger.type == "memory"; }
 
-// A cluster's groups as one user sees them. They are read once, for all objects of the file.
-using KnownProcesses = std::optional<Result<init::GroupProcesses>>;
+using Reading = TriggerReadings::Reading;
 
+// It first checks what the file shows, and collects the triggers. When those have been read, it completes the checks.
 class ManifestDoctor {
  public:
-  explicit ManifestDoctor(const ManifestDoctorOptions& options) : options_(options) {}
+  explicit ManifestDoctor(const ManifestDoctorOptions& options)
+      : options_(options), readings_(options.scaler ? options.scaler->retired : lag::Retired()) {}
 
   const Findings& check(const policy_file::Objects& objects) {
     const kube::Manifest& manifest = *(manifest_ = &objects.manifest);
@@ -93,6 +90,13 @@ class ManifestDoctor {
                       job.max_replica_count.value_or(kDefaultJobsMax), false, true,
                       pod_environment(manifest, job.metadata, job.job.pod, "")});
     }
+    readings_.read_all();
+    const Findings last = std::exchange(findings_, {});
+    for (LaterCheck& later : later_checks_) {
+      findings_.append(later.earlier_findings);
+      later.run();
+    }
+    findings_.append(last);
     return findings_;
   }
 
@@ -104,6 +108,16 @@ class ManifestDoctor {
     init::Topics consumed;
     init::Topics counted;
   };
+
+  struct LaterCheck {
+    Findings earlier_findings;
+    std::move_only_function<void()> run;
+  };
+
+  // `check` runs once the triggers have been read, and its findings stand at this place among the others.
+  void after_reading(std::move_only_function<void()> check) {
+    later_checks_.push_back({std::exchange(findings_, {}), std::move(check)});
+  }
 
   void check_scaled_object(const kube::Manifest& manifest, const kube::ScaledObject& object) {
     Autoscaler autoscaler{object.metadata, object.is_hpa() ? object.gantry.metrics : object.triggers,
@@ -174,9 +188,6 @@ class ManifestDoctor {
   }
 
   void check_triggers(const Autoscaler& autoscaler) {
-    coverage_.clear();
-    processes_.clear();
-    widest_.reset();
     named_risks_.clear();
     for (std::size_t i = 0; i < autoscaler.triggers.size(); ++i) {
       const kube::Trigger& trigger = autoscaler.triggers[i];
@@ -196,6 +207,15 @@ class ManifestDoctor {
                       fmt::format("not checked: Gantry's scaler does not serve this {} trigger", trigger.type));
       }
     }
+    after_reading([this, autoscaler] {
+      check_all_groups(autoscaler);
+      coverage_.clear();
+      processes_.clear();
+      widest_.reset();
+    });
+  }
+
+  void check_all_groups(const Autoscaler& autoscaler) {
     if (widest_) advise_on_maximum(*widest_, findings_);
     check_other_groups(autoscaler);
     for (auto& [group, coverage] : coverage_) {
@@ -230,14 +250,13 @@ class ManifestDoctor {
                   scaler.need_of_certificates);
   }
 
-  void check_ports(const TriggerPlace& place, const triggers::TriggerInfo& info, init::LiveGroup& group) {
+  void check_ports(const TriggerPlace& place, const triggers::TriggerInfo& info, const Reading& reading) {
     if (!options_.scaler) return;
     std::set<std::string> addresses(info.addresses.begin(), info.addresses.end());
     const bool is_kafka = info.source == "kafka";
     // After a failed reading, only another request shows the brokers.
-    if (group.broker_addresses().empty() && options_.scaler->closed_ports(addresses, is_kafka).empty())
-      std::ignore = group.inspect({});
-    addresses.merge(group.broker_addresses());
+    addresses.merge(
+        TriggerReadings::broker_addresses(reading, options_.scaler->closed_ports(addresses, is_kafka).empty()));
     if (const std::string closed = options_.scaler->closed_ports(addresses, is_kafka); !closed.empty())
       findings_.add(State::warning, place.name + " ports", closed);
   }
@@ -321,51 +340,42 @@ class ManifestDoctor {
     } else if (definition.source == "kafka") {
       done = check_kafka(place, definition, *info, is_of_keda);
     } else {
-      read_trigger(place, definition, *options_.sources.find(definition.source));
+      auto& source = readings_.other(*options_.sources.find(definition.source));
+      after_reading([this, place, &reading = readings_.add(source, definition, "", place.is_job)] {
+        check_value(place, reading);
+      });
     }
     if (!done) findings_.add(State::failed, place.name + " connection", done.error().message);
   }
 
-  // Returns the topics that were read, or nothing if the reading failed.
-  std::optional<init::Topics> read_trigger(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
-                                           triggers::SourceType source) {
-    triggers::SourceSettings settings = triggers::default_settings(source.name);
-    if (options_.scaler) settings.retired = options_.scaler->retired;
-    triggers::TriggerReader reader(io_, triggers::SourceTable({std::move(source)}), {{definition.source, settings}});
-    const auto trigger = reader.bind(definition);
-    if (!trigger) {
-      findings_.add(State::failed, place.name + " options", triggers::to_string(trigger.error()));
-      return std::nullopt;
+  // Returns false if the reading failed.
+  bool check_value(const TriggerPlace& place, const Reading& reading) {
+    if (!reading.trigger) {
+      findings_.add(State::failed, place.name + " options", triggers::to_string(reading.trigger.error()));
+      return false;
     }
-    if (place.is_job) (*trigger)->set_scale([] { return triggers::Scale{triggers::Scale::Kind::jobs}; });
-    const auto read = init::run_blocking(io_, (*trigger)->read(std::chrono::milliseconds(0)));
-    reader.stop();
-    if (!read) advise_on_read_failure(place.name + " value", read.error(), findings_);
-    if (!read || !advise_on_trigger_value(place, (*trigger)->info(), *read, findings_)) return std::nullopt;
-    init::Topics topics;
-    for (const auto& reading : read->readings) topics.insert(reading->topic);
-    return topics;
+    if (!reading.value) advise_on_read_failure(place.name + " value", reading.value.error(), findings_);
+    return reading.value && advise_on_trigger_value(place, (*reading.trigger)->info(), *reading.value, findings_);
   }
 
-  std::optional<init::GroupFacts> inspect_group(const TriggerPlace& place, const triggers::TriggerInfo& info,
-                                                init::LiveGroup& group, const init::Topics& topics,
-                                                KnownProcesses& processes) {
-    auto facts = group.inspect(topics);
+  // Returns false if the value or the group could not be read.
+  bool check_group(const TriggerPlace& place, const triggers::TriggerInfo& info, const Reading& reading) {
+    if (!check_value(place, reading)) return false;
+    const Result<init::GroupFacts>& facts = reading.facts.value();
     if (!facts) {
       advise_on_read_failure(place.name + " group", facts.error(), findings_);
-      return std::nullopt;
+      return false;
     }
     advise_on_trigger_group(place, *facts, findings_);
     TriggerWidth width = width_of(place, info, *facts);
     const std::int32_t joined = std::max(width.joined_replicas, widest_ ? widest_->joined_replicas : 0);
     if (!widest_ || width.useful_replicas > widest_->useful_replicas) widest_ = std::move(width);
     widest_->joined_replicas = joined;
-    if (!processes) processes = group.read_all_processes();
-    processes_.try_emplace(triggers::normal_addresses(info.addresses), &*processes);
+    processes_.try_emplace(triggers::normal_addresses(info.addresses), &TriggerReadings::processes_beside(reading));
     Coverage& coverage = coverage_[facts->group];
     if (facts->has_subscription) coverage.consumed.insert(facts->consumed.begin(), facts->consumed.end());
-    coverage.counted.insert(topics.begin(), topics.end());
-    return std::move(*facts);
+    coverage.counted.merge(reading.topics());
+    return true;
   }
 
   // The triggers of an object share most settings, so each risk is named once.
@@ -387,17 +397,13 @@ class ManifestDoctor {
     }
     auto config = options_.rocketmq(*options);
     if (!config) return std::unexpected(config.error());
-    const std::string user = config->credentials ? config->credentials->access_key : "";
-    KnownProcesses& processes = rocketmq_processes_[{config->name_servers, config->namespace_v2, user}];
-    const auto cluster = rocketmq::Cluster::create(io_, std::move(*config));
+    const auto cluster = readings_.rocketmq(std::move(*config));
     if (!cluster) return std::unexpected(cluster.error());
-    const auto group = init::rocketmq_group(*cluster, info.subscriptions.front().group);
-    if (const auto topics = read_trigger(place, definition, source_rocketmq::source_type_on(*cluster))) {
-      if (const auto facts = inspect_group(place, info, *group, *topics, processes))
-        advise_on_rocketmq_trigger(place, *options, *facts, findings_);
-    }
-    check_ports(place, info, *group);
-    init::close(**cluster);
+    const Reading& reading = readings_.add(**cluster, definition, info.subscriptions.front().group, place.is_job);
+    after_reading([this, place, info, trigger = std::move(*options), &reading] {
+      if (check_group(place, info, reading)) advise_on_rocketmq_trigger(place, trigger, **reading.facts, findings_);
+      check_ports(place, info, reading);
+    });
     return {};
   }
 
@@ -419,18 +425,18 @@ class ManifestDoctor {
     } else if (options_.kafka) {
       settings.bootstrap_servers = options_.kafka->bootstrap_servers;
     }
-    const auto group = init::kafka_group(settings, info.consumer_group);
-    if (const auto topics = read_trigger(place, definition, source_kafka::source_type_on(settings)))
-      inspect_group(place, info, *group, *topics, kafka_processes_[settings]);
-    check_ports(place, info, *group);
+    const Reading& reading = readings_.add(readings_.kafka(settings), definition, info.consumer_group, place.is_job);
+    after_reading([this, place, info, &reading] {
+      check_group(place, info, reading);
+      check_ports(place, info, reading);
+    });
     return {};
   }
 
   const ManifestDoctorOptions& options_;
   const kube::Manifest* manifest_ = nullptr;
-  boost::asio::io_context io_{1};
-  std::map<std::array<std::string, 3>, KnownProcesses> rocketmq_processes_;  // by name servers, instance and user
-  std::map<kafka::ConnectionSettings, KnownProcesses> kafka_processes_;
+  TriggerReadings readings_;
+  std::vector<LaterCheck> later_checks_;
   // These four are of the current object.
   std::map<std::string, Coverage> coverage_;                              // by group
   std::map<std::string, const Result<init::GroupProcesses>*> processes_;  // by cluster
