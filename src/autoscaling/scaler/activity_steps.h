@@ -64,7 +64,20 @@ class ActivitySteps {
     return std::exchange(active_, active) != active;
   }
 
-  void paused() { step_ = Step::read; }
+  void paused() {
+    if (polled_pauses_ > 0) {
+      --polled_pauses_;
+    } else {
+      step_ = Step::read;
+    }
+  }
+
+  // KEDA has polled the trigger here, and found it active. Its next poll also shows when that ends, so the watch reads
+  // again only if no poll comes for a minute, as when they go to another replica.
+  void told_active() {
+    constexpr std::chrono::minutes kPollsEndAfter{1};
+    if (active_ == true && step_ == Step::pause) polled_pauses_ = kPollsEndAfter / config_.active_interval;
+  }
 
   void waited(triggers::Arrival outcome) {
     using Outcome = triggers::Arrival;
@@ -86,6 +99,7 @@ class ActivitySteps {
   bool told_inactive() {
     if (active_ != true) return false;
     active_ = false;
+    polled_pauses_ = 0;
     ++turn_;
     step_ = Step::read;
     max_age_ = std::chrono::milliseconds::zero();
@@ -102,6 +116,7 @@ class ActivitySteps {
   std::optional<bool> active_;
   bool arrived_ = false;
   int looks_ = 0;  // left, before a broker is waited for again
+  std::int64_t polled_pauses_ = 0;  // left, before the watch reads by itself again
   std::uint64_t turn_ = 0;
 };
 

@@ -95,6 +95,10 @@ void ActivityWatch::told_inactive(const std::string& key) {
   tell(*trigger);
 }
 
+void ActivityWatch::told_active(const std::string& key) {
+  if (const auto found = state_->triggers.find(key); found != state_->triggers.end()) found->second->steps.told_active();
+}
+
 std::size_t ActivityWatch::triggers() const { return state_->triggers.size(); }
 
 void ActivityWatch::stop() {

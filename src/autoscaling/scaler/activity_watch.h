@@ -37,6 +37,7 @@ class ActivityWatch {
   // Somebody else read the trigger, and its subscribers were told there that it is inactive: KEDA by its poll. Whatever comes
   // from now on is news to them. Unknown keys are ignored.
   void told_inactive(const std::string& key);
+  void told_active(const std::string& key);  // The same poll found it active; see ActivitySteps::told_active().
 
   std::size_t triggers() const;
   void stop();

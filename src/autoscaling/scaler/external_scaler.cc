@@ -75,6 +75,7 @@ awaitable<Result<std::string>> serve_is_active(std::shared_ptr<Questions> questi
   const auto active = co_await is_active(*questions, std::move(*ref));
   if (!active) co_return std::unexpected(active.error());
   if (!*active) watch->told_inactive(key);  // else a watch that saw it active would not push the next message at once
+  if (*active) watch->told_active(key);
   co_return encode(*active);
 }
 
