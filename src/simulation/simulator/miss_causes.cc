@@ -16,14 +16,23 @@ double MissCauses::busiest_share(std::int32_t replicas) const {
          (1 - workload_.hot_share) * scaling::most_partitions(workload_.partitions, replicas) / workload_.partitions;
 }
 
+// Until then, neither more partitions nor a higher maximum would help: the replicas that are allowed are not there yet.
+bool MissCauses::is_near_largest_size(std::int32_t replicas) const {
+  constexpr double kGainMin = 1.25;
+  return replicas > 0 && busiest_share(replicas) < kGainMin * busiest_share(max_replicas_);
+}
+
 MissCauses::Cause MissCauses::cause_of(const Step& step) const {
   const Incident& given = workload_.incident;
   if (step.in_incident && (given.slowdown > 1 || given.partition_slowdown > 1 || given.partition_blocked))
     return incident;
   if (step.rate > workload_.shared_limit) return shared_limit;
-  if (workload_.partitions > 0 && step.rate * busiest_share(workload_.partitions) > workload_.capacity)
-    return partition;
-  if (step.rate * busiest_share(max_replicas_) > workload_.capacity) return maximum;
+  if (step.rate * workload_.hot_share > workload_.capacity && workload_.partitions > 0) return partition;
+  if (is_near_largest_size(step.ready)) {
+    if (workload_.partitions > 0 && step.rate * busiest_share(workload_.partitions) > workload_.capacity)
+      return partition;
+    if (step.rate * busiest_share(max_replicas_) > workload_.capacity) return maximum;
+  }
   if (step.consumers.working < step.ready) return rebalance;
   if (step.consumers.lingering > 0 && workload_.partitions > 0) return lingering;
   if (step.consumers.warming > 0) return warm_up;

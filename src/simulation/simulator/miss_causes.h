@@ -42,6 +42,7 @@ class MissCauses {
   };
 
   double busiest_share(std::int32_t replicas) const;
+  bool is_near_largest_size(std::int32_t replicas) const;
   Cause cause_of(const Step& step) const;
 
   Workload workload_;

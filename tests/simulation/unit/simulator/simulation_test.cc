@@ -223,6 +223,12 @@ TEST(Simulation, ReportsTheLateShareTheFloorAndTheCause) {
   EXPECT_EQ(cause(policy_between(10, 10), {}), "");
 }
 
+TEST(Simulation, AShortBurstIsNotBlamedOnLimitsThatTheReplicasNeverReach) {
+  const timeseries::Series burst{{{0, 50}, {600'000, 3'000}, {605'000, 50}, {1'200'000, 50}}};
+  const Outcome outcome = simulate(delay_policy(10, 100, 1, 12), burst, {.partitions = 12}, {.target_ms = 10'000});
+  EXPECT_THAT(outcome.miss_cause, testing::HasSubstr("raise minReplicaCount"));
+}
+
 TEST(Patterns, RiseFromAFifthOfThePeak) {
   const auto rate_at = [](std::string_view name, std::int64_t minute) {
     const std::vector<timeseries::Point> points = load_pattern(name, 100, std::nullopt).value().points;
