@@ -87,6 +87,20 @@ describe("the pages with Apache's brokers", () => {
     assert.deepEqual(errors, []);
   });
 
+  check("a proxy that starts after a broker's clean stop names the topic that clients cannot find", async () => {
+    const namesrv = await startNameServer('clean-namesrv');
+    const startBroker = async (name) => apache('broker', name, await freeBrokerPort(), namesrv, `brokerName=${name}`, 'autoCreateTopicEnable=false');
+    const stopping = await startBroker('stopping');
+    await until('the topic', () => succeeds('topic', 'create', 'payments', '--namesrv', namesrv));
+    await startBroker('staying');
+    await stopping.stop('SIGTERM');
+    const { found: [port, url] } = kept(await startProxy(binary, '--namesrv', namesrv));
+    const { page } = await opened(url);
+    const verdict = /^Needs attention All recent lookups of topic payments failed with TOPIC_NOT_EXIST.*Its clients include 127\.0\.0\.1/;
+    await until('the outage', async () => !(await succeeds('send', '--topic', 'payments', '--body', 'x', '--namesrv', `127.0.0.1:${port}`)) && verdict.test(await text(page, 'status')));
+    assert.match(JSON.stringify(await get(url, '/explain?topic=payments')), /start its broker if that is down/);
+  });
+
   check("the controller's page names the broker to start when a set has no master, and that advice works", async () => {
     const namesrv = await startNameServer('controller-namesrv');
     const { url, port } = kept(await startController(binary, join(dir, 'controller')));

@@ -61,7 +61,7 @@ const trigger = {
   desired: 'n?',
   delay: { $null: true, ...delay },
   replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', observed: 's', problem: 's', unknown: 's' },
-  summary: 's', lag: 'n?', lag_seconds: 'n?', late: 'b', observed: 'b', formula: 's',
+  summary: 's', lag: 'n?', lower_bound: 'b', lag_seconds: 'n?', late: 'b', observed: 'b', formula: 's',
   comparison: { $null: true, seconds: 'n', upper_bound: 'b', real: side, predicted: side },
   error: 's', notice: 's', newest_error: 's', newest_error_at_ms: 'n?', asked_at_ms: 'n?', asked: 'n', pushes: 'b',
 };
@@ -72,6 +72,7 @@ export const list = {
   problems: [{ error: 's', triggers: 'n', namespace: 's', name: 's', id: 's', observed: 'b' }],
   problems_left_out: 'n',
   late: 'n',
+  below_activation: 'n',
   silent: 'n',
   peer_error: 's',
   replicas_unknown: 's',
@@ -87,14 +88,15 @@ export const controller = {
   commit_index: 'n?', applied_index: 'n?', brokers_alive: 'n',
   alerts: [{ kind: 's', critical: 'b', message: 's', advice: 's' }],
   members: [{ id: 'n', name: 's', address: 's', voter: 'b', alive: 'b?', lag: 'n?' }],
-  sets: { total: 'n', healthy: 'n', degraded: 'n', no_master: 'n', new: 'n' },
+  sets: { total: 'n', healthy: 'n', degraded: 'n', no_master: 'n', new: 'n', unknown: 'n' },
+  broker_conf: 's?',
 };
 
 const election = { at_ms: 'n', epoch: 'n', old_master: 'n?', new_master: 'n?', reason: 's', unclean: 'b', line: 's' };
 const replicaSet = {
   cluster: 's', set: 's', state: 's', master_id: 'n?', master_address: 's?', master_epoch: 'n', sync_state_set_epoch: 'n', in_sync: ['n'],
   changed_at_ms: 'n?',
-  replicas: [{ id: 'n', address: 's', alive: 'b', in_sync: 'b', fitness: 's', epoch: 'n?', max_offset: 'n?' }],
+  replicas: [{ id: 'n', address: 's', alive: 'b?', in_sync: 'b', fitness: 's', epoch: 'n?', max_offset: 'n?' }],
 };
 
 export const sets = { total: 'n', matching: 'n', offset: 'n', sets: [replicaSet] };
@@ -103,7 +105,7 @@ export const elections = { elections: [{ ...election, cluster: 's', set: 's' }] 
 
 export const proxy = {
   now_ms: 'n', ready: 'b', why: 's', draining: 'b', config_error: 's?', rates_over_ms: 'n?', requests_rate: 'n?', failures_rate: 'n?',
-  outages: [{ topic: 's', requests: 's', failed: 'n', completed: 'n', code: 'n' }],
+  outages: [{ topic: 's', requests: 's', failed: 'n', completed: 'n', by_code: [{ code: 'n', count: 'n' }], clients: ['s'] }],
   listeners: [{ address: 's', broker: 's?', connections: 'n', refused: 'n' }],
   clusters: [{
     name: 's', name_servers: 's', answered: 'b', missing_brokers: ['s'],
@@ -118,7 +120,7 @@ const topic = {
 export const topics = { total: 'n', failing: 'n', matching: 'n', offset: 'n', topics: [topic] };
 export const openTopic = {
   ...topic,
-  by_request: [{ request: 's', cluster: 's?', rate: 'n?', failures_rate: 'n?', mean_us: 'n?', p99_within_us: 'n?', active: 'n', requests: 'n', failures: 'n', last_failure: 'n?' }],
+  by_request: [{ request: 's', cluster: 's?', rate: 'n?', failures_rate: 'n?', mean_us: 'n?', p99_within_us: 'n?', active: 'n', requests: 'n', failures: 'n', failures_by_code: [{ code: 'n', count: 'n' }] }],
 };
 
 const KINDS = { n: 'number', s: 'string', b: 'boolean' };

@@ -10,7 +10,8 @@ import { promisify } from 'node:util';
 import { launch, open } from './browser.mjs';
 import { Broker, freePort, startController } from './brokers.mjs';
 import { controller, differences, elections, openSet, sets } from './contract.mjs';
-import { binary, get, picture, waiter, without } from './real.mjs';
+import { startGantry } from './gantry.mjs';
+import { binary, get, picture, runPrinted, waiter, without } from './real.mjs';
 
 const check = (name, run) => test(name, { skip: without, timeout: 90_000 }, run);
 const until = waiter(20_000);
@@ -27,6 +28,17 @@ describe('the page of a real gantry controller', () => {
     const started = await startController(binary, join(dir, `data${(used += 1)}`), more);
     cleanup.push(started.stop);
     return started;
+  };
+  const startThree = async () => {
+    const ports = [await freePort(), await freePort(), await freePort()];
+    const peers = ports.map((port, n) => `n${n}-127.0.0.1:${port}`).join(';');
+    const data = join(dir, `three${(used += 1)}`);
+    const startNode = async (n) => {
+      const node = await startGantry(binary, ['controller', '--self', `n${n}`, '--peers', peers, '--data', `${data}-${n}`, '--http', '127.0.0.1:0'], [/page (http:[^\s,]+)/]);
+      cleanup.push(node.stop);
+      return node;
+    };
+    return { ports, startNode, nodes: [await startNode(0), await startNode(1), await startNode(2)] };
   };
   const opened = async (url, options) => {
     const shown = await open(browser, url, options);
@@ -58,6 +70,8 @@ describe('the page of a real gantry controller', () => {
     const { page, errors } = await opened(url);
     await until('the empty page', async () => (await page.getByTestId('empty').count()) === 1);
     assert.match(await page.getByTestId('empty').innerText(), new RegExp(`No brokers registered[\\s\\S]*controllerAddr=127\\.0\\.0\\.1:${port}[\\s\\S]*minInSyncReplicas=2`));
+    assert.match(await page.getByTestId('empty').innerText(), /haHousekeepingInterval=3600000/);
+    assert.match((await runPrinted(await page.getByText('gantry controller status').innerText())).stdout, /leader/);
     assert.match(await page.getByTestId('members').innerText(), /n0\s*leader/);
     await picture(page, 'controller-empty');
     assert.deepEqual(errors, []);
@@ -87,7 +101,7 @@ describe('the page of a real gantry controller', () => {
     await b1.inSync([1, 2], 1);
     assert.equal(a2.id, 2);
     const { page, errors, requests } = await opened(url);
-    await until('all healthy', async () => /All 3 sets with a master are healthy/.test(await page.getByTestId('status').innerText()));
+    await until('all healthy', async () => /All 3 sets are healthy/.test(await page.getByTestId('status').innerText()));
     assert.match(await row(page, 'orders-a').innerText(), /Shop[\s\S]*healthy[\s\S]*1[\s\S]*1, 2[\s\S]*2 of 2/);
 
     b1.die();
@@ -141,15 +155,7 @@ describe('the page of a real gantry controller', () => {
   });
 
   check('GivenAThirdOfTheGroupAlone_WhenOpened_ThenNobodyLeadsAndWhatWasAppliedShows', async () => {
-    const ports = [await freePort(), await freePort(), await freePort()];
-    const peers = ports.map((port, n) => `n${n}-127.0.0.1:${port}`).join(';');
-    const { startGantry } = await import('./gantry.mjs');
-    const nodes = [];
-    for (const n of [0, 1, 2]) {
-      const node = await startGantry(binary, ['controller', '--self', `n${n}`, '--peers', peers, '--data', join(dir, `third${n}`), '--http', '127.0.0.1:0'], [/page (http:[^\s,]+)/]);
-      cleanup.push(node.stop);
-      nodes.push(node);
-    }
+    const { ports, nodes } = await startThree();
     const [url] = nodes[0].found;
     await ready(url);
     const master = await join_(ports[0], 'orders-a');
@@ -172,6 +178,39 @@ describe('the page of a real gantry controller', () => {
     await nodes[0].stop();
     await until('stale', async () => (await page.getByTestId('connection').count()) === 1);
     assert.match(await page.getByTestId('connection').innerText(), /Everything below is stale/);
+  });
+
+  check("the command on a follower's page elects a broker when the only in-sync one is lost", async () => {
+    const { ports, nodes } = await startThree();
+    for (const node of nodes) await ready(node.found[0]);
+    const follower = (await get(nodes[0].found[0], '/api/controller')).role === 'leader' ? 1 : 0;
+    const [url] = nodes[follower].found;
+    const master = await join_(ports[follower], 'orders-a');
+    await join_(ports[follower], 'orders-a');
+    const { page } = await opened(url);
+    await row(page, 'orders-a').getByRole('button').click();
+    master.die();
+    await until('no stored master', async () => (await get(url, '/api/sets')).sets[0].master_id === null);
+    await runPrinted(/gantry controller elect .*/.exec(await page.getByTestId('next-steps').innerText())[0]);
+    await until('broker 2 as the master', async () => (await get(url, '/api/sets')).sets[0].master_id === 2);
+  });
+
+  check('a restarted controller does not vouch for a master that has died meanwhile', async () => {
+    const { ports, nodes, startNode } = await startThree();
+    await ready(nodes[0].found[0]);
+    const master = await join_(ports[0], 'orders-a');
+    await until('the set everywhere', async () => (await Promise.all(nodes.map((node) => get(node.found[0], '/api/sets')))).every((list) => list.sets[0]?.master_id === 1));
+    for (const node of nodes) await node.stop();
+    master.die();
+    const urls = [];
+    for (const n of [0, 1, 2]) urls.push((await startNode(n)).found[0]);
+    const seen = new Set();
+    await until('the verdict of all', async () => {
+      const states = await Promise.all(urls.map(async (url) => (await get(url, '/api/sets')).sets[0]?.state ?? 'unknown'));
+      for (const state of states) seen.add(state);
+      return states.every((state) => state === 'no_master');
+    });
+    assert.deepEqual([...seen], ['unknown', 'no_master']);
   });
 
   check('GivenTenThousandSets_WhenSearchedFilteredAndPaged_ThenThePageStaysQuick', async () => {

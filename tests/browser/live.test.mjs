@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { differences, history, state } from './contract.mjs';
 import { launch, open } from './browser.mjs';
 import { startGantry } from './gantry.mjs';
-import { binary, picture, without } from './real.mjs';
+import { binary, picture, runPrinted, without } from './real.mjs';
 
 const example = readFileSync(resolve(dirname(fileURLToPath(import.meta.url)), '../../examples/orders.yaml'), 'utf8');
 const check = (name, run) => test(name, { skip: without, timeout: 60_000 }, run);
@@ -80,6 +80,14 @@ describe('the page of a real gantry up', () => {
   after(async () => {
     await browser?.close();
     if (dir) rmSync(dir, { recursive: true, force: true });
+  });
+
+  check('the commands to try work as they stand, and the changes of size are listed', async () => {
+    const { page } = await opened(await up(quick));
+    await page.getByTestId('events').getByText(/goes from 0 to/).waitFor();
+    const commands = (await page.locator('.commands code').allInnerTexts()).filter((command) => !command.includes('FILE.yaml'));
+    assert.equal(commands.length, 2);
+    for (const command of commands) await runPrinted(command);
   });
 
   check('GivenTheExample_WhenItsBurstComes_ThenLagRisesReplicasComeFromZeroAndGoAgain', async () => {

@@ -3,8 +3,10 @@
 //   GANTRY_BINARY=FILE       the gantry to start; without it these tests are skipped
 //   GANTRY_SCREENSHOTS=DIR   where to leave pictures of what was tested
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { skip } from './browser.mjs';
 
 export const binary = process.env.GANTRY_BINARY;
@@ -18,6 +20,9 @@ export async function picture(page, name, options = {}) {
   mkdirSync(pictures, { recursive: true });
   await page.screenshot({ path: join(pictures, `${name}.png`), ...options });
 }
+
+/** Runs a command that a page prints, as a user's shell would. Throws unless it succeeds. */
+export const runPrinted = (command) => promisify(execFile)('sh', ['-c', command], { env: { ...process.env, PATH: dirname(binary) + delimiter + process.env.PATH } });
 
 export const get = async (url, path) => (await fetch(new URL(path, url))).json();
 

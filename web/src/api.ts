@@ -39,7 +39,7 @@ export interface State {
   phase: string;
   /** The last line "phase: ..." of a gantry/load-command that still runs; otherwise empty. */
   load_phase: string;
-  /** The last 20 sentences of the terminal, oldest first: the load's phases and, with a delay target, the changes of size. */
+  /** The last 200 events, oldest first: the load's phases and the changes of size. */
   events: RunEvent[];
   totals: Totals;
   /** The burst that gantry sends by itself; null when none was asked for. */

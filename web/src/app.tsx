@@ -36,7 +36,7 @@ export function App({ feed }: { feed: Feed }) {
       <main id="main" tabIndex={-1} class={view.status === 'lost' && state ? 'stale' : ''}>
         {state ? (
           <>
-            <Status state={state} verdict={verdictOf(state)} live={live} />
+            <Status state={state} verdict={verdictOf(state, view.samples)} live={live} />
             {state.lag_watched && <Figures state={state} />}
             {state.results.length > 0 && <Results results={state.results} />}
             {state.events.length > 0 && <Events events={state.events} />}

@@ -1,7 +1,8 @@
 // The one-glance verdict: is it healthy, what is unknown, what needs a person. Pure.
-import type { DelayTarget, State, Worker } from './api';
+import type { DelayTarget, Sample, State, Worker } from './api';
 import { delayProblems } from './delay';
 import { count, isKnown, plural } from './format';
+import { lastSeconds } from './history';
 
 /** From calm to urgent. */
 export type Level = 'idle' | 'busy' | 'unknown' | 'error';
@@ -90,7 +91,14 @@ export function ownersOf(state: State): { sums: string; oldest: string } {
   return { sums: `sum of ${groupsText(names)}`, oldest: `in group ${oldest.group}` };
 }
 
-export function verdictOf(state: State): Verdict {
+function backlogTitle(lag: number, samples: Sample[]): string {
+  const TREND_S = 5;
+  const before = lastSeconds(samples, TREND_S)[0]?.lag;
+  if (!isKnown(before) || lag === before) return 'Messages are waiting';
+  return lag < before ? 'Working off a backlog' : 'The backlog is growing';
+}
+
+export function verdictOf(state: State, samples: Sample[] = []): Verdict {
   const problems = problemsOf(state);
   if (problems.some((p) => p.level === 'error')) return { level: 'error', title: 'Needs attention', problems };
   if (problems.length === 0 && !state.lag_watched) return { level: 'idle', title: 'Healthy', problems };
@@ -100,7 +108,7 @@ export function verdictOf(state: State): Verdict {
     const hasOthers = state.groups.some((group) => !judged.includes(group.group));
     return { level: 'busy', title: `Within the delay target${hasOthers ? `: ${groupsText(judged)}` : ''}`, problems };
   }
-  if (state.totals.lag > 0) return { level: 'busy', title: 'Working off a backlog', problems };
+  if (state.totals.lag > 0) return { level: 'busy', title: backlogTitle(state.totals.lag, samples), problems };
   return { level: 'idle', title: 'Healthy, nothing waiting', problems };
 }
 

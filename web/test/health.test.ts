@@ -78,7 +78,7 @@ test('GivenAnUnknownBacklog_WhenTheTabIsTitled_ThenItSaysUnknown', () => {
 
 test('GivenAGroupThatHasNeverCommitted_WhenJudged_ThenThatIsANoteAndNoProblem', () => {
   const state = stateWith({ groups: [{ ...group, oldest_age_ms: null, notes: ['a: age: the group has never committed an offset'] }] }, 7);
-  assert.deepEqual(verdictOf(state), { level: 'busy', title: 'Working off a backlog', problems: [] });
+  assert.deepEqual(verdictOf(state), { level: 'busy', title: 'Messages are waiting', problems: [] });
   assert.equal(whyUnknown(state), 'a: age: the group has never committed an offset');
 });
 
@@ -104,12 +104,20 @@ test('GivenAGantryThatIsNotInThePath_WhenACommandIsOffered_ThenItHasItsPath', ()
   assert.equal(send, "'/opt/my tools/gantry' send --namesrv 127.0.0.1:9876 --topic orders --count 1000");
 });
 
+test('a backlog is worked off only while it shrinks', () => {
+  const state = stateWith({}, 100);
+  const title = (...lags: (number | null)[]) => verdictOf(state, lags.map((lag, i) => ({ ...state.sample, t_s: 4 * i, lag }))).title;
+  assert.equal(title(0, 150, 100), 'Working off a backlog');
+  assert.equal(title(500, 50, 100), 'The backlog is growing');
+  assert.equal(title(null, 100), 'Messages are waiting');
+});
+
 test('a delay target decides whether a backlog needs attention', () => {
   const met = { namespace: 'default', name: 'orders', trigger: 'lag', group: 'workers', target_s: 20, wait_s: 5, late_ratio: 0, missed: false, cause: 'none', summary: 'met', warning: '' };
   const verdict = (change: Partial<DelayTarget>) => verdictOf(stateWith({ delay_targets: [{ ...met, ...change }] }, 5));
   assert.equal(verdict({}).title, 'Within the delay target');
   for (const change of [{ missed: null }, { wait_s: 32 }, { wait_s: null }]) {
-    assert.equal(verdict(change).title, 'Working off a backlog');
+    assert.equal(verdict(change).title, 'Messages are waiting');
   }
   assert.deepEqual(verdict({ missed: true, summary: 'missed', warning: '6 members' }).problems.map((p) => p.text), ['orders: missed', 'orders: 6 members']);
 });

@@ -42,7 +42,7 @@ test('GivenWhatTheProxySays_WhenJudged_ThenTheWorstIsTheTitleAndEachProblemSaysW
 });
 
 test('a topic whose sends fail needs attention, and a broker without requests is only idle', () => {
-  const outages = [{ topic: 'orders', requests: 'sends' as const, failed: 7, completed: 7, code: 13 }];
+  const outages = [{ topic: 'orders', requests: 'sends' as const, failed: 7, completed: 7, by_code: [{ code: 13, count: 7 }], clients: [] }];
   const verdict = verdictOf(proxy({ outages, clusters: [cluster({ brokers: [broker({ rejected_rate: 3.5 })] })] }));
   assert.equal(verdict.title, 'Needs attention');
   assert.deepEqual(verdict.problems, ['All recent sends of topic orders failed with MESSAGE_ILLEGAL (code 13). Brokers that reject sends: broker-a.']);
@@ -50,6 +50,17 @@ test('a topic whose sends fail needs attention, and a broker without requests is
   assert.deepEqual([stateOf(silent, cluster()).name, idleText(silent)], ['idle', 'last responded 35 s ago']);
   assert.equal(stateOf({ ...silent, waiting: 4 }, cluster()).name, 'serving');
   assert.equal(verdictOf(proxy({ requests_rate: 0 })).title, 'Idle, with 3 connections');
+});
+
+test('an outage names each code and some clients, and says why a topic can be missing', () => {
+  const outages = [
+    { topic: 'orders', requests: 'sends' as const, failed: 100, completed: 300, by_code: [{ code: 14, count: 90 }, { code: 99, count: 10 }], clients: ['10.1.0.7', '10.1.0.8'] },
+    { topic: 'payments', requests: 'lookups' as const, failed: 4, completed: 4, by_code: [{ code: 17, count: 4 }], clients: [] },
+  ];
+  assert.deepEqual(verdictOf(proxy({ outages })).problems, [
+    '100 of 300 recent sends of topic orders failed with 90 × SERVICE_NOT_AVAILABLE (code 14), 10 × code 99. Its clients include 10.1.0.7, 10.1.0.8.',
+    'All recent lookups of topic payments failed with TOPIC_NOT_EXIST (code 17). No running broker has the topic: its broker is down, or it was never created.',
+  ]);
 });
 
 test('GivenABroker_WhenItsClusterIsSilent_ThenItIsNotCalledServing', () => {
@@ -70,5 +81,5 @@ test('GivenNumbers_WhenShown_ThenUnknownIsNotZero', () => {
   assert.equal(routeText([{ cluster: 'blue', subset: '', weight: 90 }, { cluster: 'green', subset: 'zone b', weight: 10 }]), 'blue: 90, green (zone b): 10');
   assert.equal(sendingText({ balance: 'least_request', retries: 2 }), 'queues by least request, tries 2 other brokers');
   assert.equal(sendingText({ balance: 'producer', retries: 0 }), '');
-  assert.equal(tabTitle(proxy({ requests_rate: null }), false), '(stale) Serving 3 connections · Gantry proxy');
+  assert.equal(tabTitle(proxy({ requests_rate: null }), false), '(stale) Ready, with 3 connections; the traffic is not known yet · Gantry proxy');
 });

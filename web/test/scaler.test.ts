@@ -6,13 +6,13 @@ import { changed, FIRST, keyOf, listPath, objectPath, parseHash, toHash } from '
 import { before, bounds, complaint, headingText, hpaText, problemText, reckoning, subjectText, tabTitle, tellsOther, targets, verdictOf, waitOf } from '../src/scaler/words';
 
 const list = (counts: Partial<List['counts']>): List => ({
-  now_ms: 0, counts: { error: 0, active: 0, idle: 0, not_asked: 0, ...counts }, late: 0, silent: 0, peer_error: '', problems: [], problems_left_out: 0, replicas_unknown: '', matched: 0, offset: 0, triggers: [],
+  now_ms: 0, counts: { error: 0, active: 0, idle: 0, not_asked: 0, ...counts }, late: 0, below_activation: 0, silent: 0, peer_error: '', problems: [], problems_left_out: 0, replicas_unknown: '', matched: 0, offset: 0, triggers: [],
 });
 const metric = (change: Partial<Metric>): Metric => ({ name: 'lag', value: 1234, measured: null, why_counted: '', why_short: '', target: 300, desired: 5, unknown: '', ...change });
 const replicas: Trigger['replicas'] = { current: 2, hpa_desired: 3, min: 0, max: 20, hpa: 'keda-hpa-orders', paused: false, fallback: false, observed: '', problem: '', unknown: '' };
 const trigger: Trigger = {
   namespace: 'shop', name: 'orders', id: 'workers/orders', source: 'rocketmq', subject: '', topics: ['orders'], consumer_group: 'workers', state: 'active', active: true, delay: null, metrics: [metric({})],
-  summary: '', lag: 1234, late: false, observed: false, comparison: null, formula: '', desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,
+  summary: '', lag: 1234, lower_bound: false, late: false, observed: false, comparison: null, formula: '', desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,
 };
 
 test('GivenAnAddress_WhenReadAndWritten_ThenItIsTheSame', () => {
@@ -39,6 +39,12 @@ test('GivenAQuery_WhenAsked_ThenThePathSaysIt', () => {
 
 test('GivenASecondPage_WhenAnotherFilterIsChosen_ThenTheFirstPageIsShown', () => {
   assert.equal(changed({ ...FIRST, offset: 300 }, { state: 'error' }).offset, 0);
+});
+
+test('"nothing waiting" needs a reading of zero from every trigger', () => {
+  for (const partial of [{ ...list({ idle: 3 }), below_activation: 1 }, list({ idle: 2, not_asked: 1 })])
+    assert.equal(verdictOf(partial).title, 'No polled trigger is above its activation threshold');
+  assert.equal(verdictOf({ ...list({ idle: 3 }), peer_error: 'timeout' }).level, 'unknown');
 });
 
 test('GivenCounts_WhenJudged_ThenTheWorstIsTheVerdict', () => {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "base/words.h"
 #include "kube/candidates.h"
 #include "net/clock.h"
 #include "rocketmq/admin.h"
@@ -310,8 +311,7 @@ awaitable<void> Show::sample() {
   sample.workloads = scoreboard_.samples();
   last_ = sample;
   collect_news(load_had_ended);
-  for (const std::string& text : news_) events_.push_back({sample.t_s, text});
-  while (events_.size() > kEventsMax) events_.pop_front();
+  collect_events();
   history_.add(sample);
   history_.saw_replicas(most);
   if (on_sample) on_sample();
@@ -326,6 +326,20 @@ void Show::collect_news(bool load_had_ended) {
   const bool is_consumed = load_had_ended && last_.lag == 0 && last_.retry.value_or(0) == 0;
   if (!is_consumed || std::exchange(has_announced_result_, true)) return;
   for (const auto& [index, card] : scoreboard_.cards()) news_.push_back("result for " + card.summary());
+}
+
+// A scorecard explains its own changes of size. For the other workloads, the terminal's status line shows them.
+void Show::collect_events() {
+  for (const std::string& text : news_) events_.push_back({last_.t_s, text});
+  for (std::size_t i = 0; i < targets_.size(); ++i) {
+    const std::int32_t size = targets_[i]->desired();
+    if (i == sizes_.size()) sizes_.push_back(size);
+    const std::int32_t before = std::exchange(sizes_[i], size);
+    if (before == size || scoreboard_.cards().contains(i)) continue;
+    const std::string& name = plan_.manifest->scaled_objects[i].metadata.name;
+    events_.push_back({last_.t_s, fmt::format("{} goes from {} to {}.", name, before, plural(size, "replica"))});
+  }
+  while (events_.size() > kEventsMax) events_.pop_front();
 }
 
 void Show::count_consumers() {

@@ -38,7 +38,7 @@ namespace gantry::up {
 class Show {
  public:
   static constexpr std::chrono::milliseconds kSampleInterval{1'000};
-  static constexpr std::size_t kEventsMax = 20;  // Older ones are dropped.
+  static constexpr std::size_t kEventsMax = 200;  // Older ones are dropped.
 
   struct Event {
     double t_s = 0;  // since the start
@@ -102,6 +102,7 @@ class Show {
   void start_load();
   bool load_complete() const;  // true also without any load
   void collect_news(bool load_had_ended);
+  void collect_events();
   void count_consumers();
   // No worker is about to end, and to say its last words.
   bool all_have_spoken() const;
@@ -138,6 +139,7 @@ class Show {
   Scoreboard scoreboard_;
   std::vector<std::string> news_;
   std::deque<Event> events_;
+  std::vector<std::int32_t> sizes_;  // Of each target, at the last sample.
   std::string load_phase_;
   bool has_announced_result_ = false;
   Sample last_;

@@ -88,6 +88,7 @@ ListRow row_of(const TriggerRecord& record, std::int64_t now_ms) {
   row.lag = record.measured_of(record.main_metric());
   if (const auto delay = record.delay(); delay && delay->wait_s) row.wait_ratio = *delay->wait_s / delay->target_s;
   row.lag_seconds = record.measured_of(triggers::kLagSecondsMetric);
+  row.is_lower_bound = record.is_lower_bound();
   row.asked_at_ms = record.asked_at_ms;
   row.record = &record;
   return row;
@@ -113,6 +114,7 @@ Listing list(std::vector<ListRow> rows, const ListQuery& query) {
   for (const ListRow& row : rows) {
     ++listing.counts[static_cast<std::size_t>(row.state)];
     listing.late += row.late ? 1 : 0;
+    listing.below_activation += row.state == TriggerState::idle && (row.lag != 0 || row.is_lower_bound) ? 1 : 0;
     if (row.state != TriggerState::error) continue;
     Problem& problem = by_error[row.error];
     if (problem.triggers++ == 0) problem = {std::string(row.error), 1, row};

@@ -50,6 +50,7 @@ struct ListRow {
   const TriggerRecord* record = nullptr;
   const boost::json::object* json = nullptr;
   std::optional<double> lag_seconds{};  // as measured; the wait of a trigger without a delay target
+  bool is_lower_bound = false;          // More than `lag` may wait.
 };
 
 ListRow row_of(const TriggerRecord& record, std::int64_t now_ms);
@@ -70,6 +71,7 @@ struct Listing {
 
   std::array<std::size_t, kTriggerStates.size()> counts{};  // of all triggers, by state
   std::size_t late = 0;
+  std::size_t below_activation = 0;  // Idle triggers whose value is not known to be zero.
   std::vector<Problem> problems;                            // of all, the most frequent first
   std::size_t problems_left_out = 0;
   std::size_t matched = 0;                  // triggers that text and state choose

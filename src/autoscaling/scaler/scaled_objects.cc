@@ -156,15 +156,13 @@ void ScaledObjects::forget_replaced(const TriggerRecord& by) {
 }
 
 // After an edit, KEDA polls all of the object's triggers at once. An error that it leaves out is no longer current.
-void ScaledObjects::note_edit(const TriggerRecord& added) {
-  constexpr std::int64_t kFirstPollMs = 10'000;  // An object's first readings can end this far apart.
+void ScaledObjects::note_edit(const TriggerRecord& added, std::int64_t began_ms) {
   auto it = records_.lower_bound({added.namespace_, added.name, std::string()});
   for (std::size_t seen = 0; seen < kSiblingsMax && it != records_.end(); ++seen, ++it) {
     TriggerRecord& record = it->second;
     if (record.namespace_ != added.namespace_ || record.name != added.name) return;
     if (record.observed || record.last_error.empty()) continue;
-    record.predates_edit |= added.asked_at_ms - record.first_asked_at_ms > kFirstPollMs &&
-                            added.asked_at_ms - record.asked_at_ms > kOnePollMs;
+    record.predates_edit |= began_ms - record.asked_at_ms > kOnePollMs;
   }
 }
 
@@ -189,7 +187,7 @@ std::string notice_of(const triggers::TriggerInfo& trigger, const triggers::Trig
 
 ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
                                             const Result<triggers::TriggerRead>* read, std::string error,
-                                            std::int64_t now_ms) {
+                                            std::int64_t now_ms, std::int64_t took_ms) {
   TriggerRecord* record = find(ref, trigger);
   if (record == nullptr) return Change::none;
   const bool failed = !record->last_error.empty();
@@ -198,7 +196,7 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
   record->asked_at_ms = now_ms;
   if (record->first_asked_at_ms == 0) record->first_asked_at_ms = now_ms;
   record->predates_edit = false;
-  if (++record->asked == 1 && !ref.observed) note_edit(*record);
+  if (++record->asked == 1 && !ref.observed) note_edit(*record, now_ms - took_ms);
   forget_replaced(*record);
   if (trigger != nullptr) {
     describe(*record, *trigger);

@@ -77,7 +77,8 @@ struct TriggerRecord {
   }
   std::optional<double> value_of(std::string_view metric) const;     // as told to KEDA; empty: unknown
   std::optional<double> measured_of(std::string_view metric) const;  // empty: unknown
-  std::optional<scaling::DelayStatus> delay() const;                 // empty without targetDelaySeconds
+  std::optional<scaling::DelayStatus> delay() const;
+  bool is_lower_bound() const { return missing || lacks_part; }                 // empty without targetDelaySeconds
 };
 
 // What the page tells first, and sorts by.
@@ -119,7 +120,8 @@ class ScaledObjects {
   // trigger, so one with other metadata is another; but KEDA polls all triggers of an object together, and one that is
   // no longer asked about while another that came after it is, was edited or taken out.
   Change record(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
-                const Result<triggers::TriggerRead>* read, std::string error, std::int64_t now_ms);
+                const Result<triggers::TriggerRead>* read, std::string error, std::int64_t now_ms,
+                std::int64_t took_ms = 0);
   void pushes(const ScaledObjectRef& ref, const triggers::TriggerInfo& trigger, bool open);
 
   // `observer` runs at the end of record(), if this request or the one before it failed.
@@ -138,7 +140,7 @@ class ScaledObjects {
   TriggerRecord* find(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger);
   void forget_mended(const ScaledObjectRef& ref, const triggers::TriggerInfo& trigger);
   void forget_replaced(const TriggerRecord& by);
-  void note_edit(const TriggerRecord& added);
+  void note_edit(const TriggerRecord& added, std::int64_t began_ms);
 
   std::map<Key, TriggerRecord> records_;
   HealthObserver on_health_;

@@ -88,6 +88,7 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
       {"replicas", replicas_of(sizes)},
       {"summary", headline_of(record, sizes)},
       {"lag", or_null(record.measured_of(record.main_metric()))},
+      {"lower_bound", record.is_lower_bound()},
       {"late", is_late(record, now_ms)},
       {"lag_seconds", or_null(record.measured_of(triggers::kLagSecondsMetric))},
       {"observed", record.observed},
@@ -130,6 +131,7 @@ void add_peer_rows(const json::object& response, std::int64_t now_ms, std::vecto
     ListRow row{text("namespace"), text("name"), text("id"), text("error")};
     row.state = parse_state(text("state")).value_or(TriggerState::not_asked);
     row.late = holds("late");
+    row.is_lower_bound = holds("lower_bound");
     row.observed = holds("observed");
     row.lag = real_in(*trigger, "lag");
     row.lag_seconds = real_in(*trigger, "lag_seconds");
@@ -207,6 +209,7 @@ json::object list_json(const ScaledObjects& objects, const Replicas& replicas, c
   return {{"now_ms", now_ms},
           {"counts", std::move(counts)},
           {"late", listing.late},
+          {"below_activation", listing.below_activation},
           {"silent", unpolled.silent},
           {"peer_error", failed == peers.end() ? std::string() : failed->error().message},
           {"problems", std::move(problems)},

@@ -272,7 +272,8 @@ class Proxy::Impl {
                    .brokers_without_port = listeners_.brokers_without_port(),
                    .routes = rules_.configured().table(),
                    .config_error = watched_ && !watched_->error().empty() ? watched_->error() : refused_mesh_,
-                   .draining = connections_.is_draining()};
+                   .draining = connections_.is_draining(),
+                   .missing_topics = names_.missing_topics().failing(net::steady_now_ms())};
     for (const ClusterPtr& upstream : clusters_.all()) {
       auto& cluster = view.clusters.emplace_back(upstream->name, upstream->discovery->source(),
                                                  upstream->discovery->state() == DiscoveryState::live);

@@ -10,7 +10,7 @@
 // What a set is, is what this controller has applied; who is alive, is what heartbeats say here.
 import type { Maybe } from '../api';
 
-export type SetState = 'healthy' | 'degraded' | 'no_master' | 'new';
+export type SetState = 'healthy' | 'degraded' | 'no_master' | 'new' | 'unknown';
 
 export interface Controller {
   now_ms: number;
@@ -33,6 +33,8 @@ export interface Controller {
   alerts: Alert[];
   members: Member[];
   sets: { total: number } & Record<SetState, number>;
+  /** The recommended settings of a broker; null once there is a set. */
+  broker_conf: string | null;
 }
 
 export interface Alert {
@@ -67,7 +69,7 @@ export interface ReplicaSet {
   cluster: string;
   /** Broker name. */
   set: string;
-  /** degraded: a member is silent here, or not in sync. new: never had a master. */
+  /** degraded: a member is silent here, or not in sync. new: never had a master. unknown: no heartbeat confirms its master yet. */
   state: SetState;
   master_id: Maybe;
   master_address: string | null;
@@ -82,7 +84,8 @@ export interface ReplicaSet {
 export interface Replica {
   id: number;
   address: string;
-  alive: boolean;
+  /** null for the master of a set whose state is unknown. */
+  alive: boolean | null;
   in_sync: boolean;
   /** Whether consumers would get every message from it as the master. Only the leader knows it of slaves. */
   fitness: 'fit' | 'unfit' | 'unknown';

@@ -12,7 +12,7 @@ export const ELECTIONS = 30;
 export const FIRST: Query = { q: '', state: null, sort: 'state', offset: 0, open: '' };
 
 export const { parseHash, toHash, listPath, openPath: setPath } = listQueries<SetState, Order>(
-  'api/sets', FIRST, ['healthy', 'degraded', 'no_master', 'new'], ['name', 'state', 'epoch', 'changed'],
+  'api/sets', FIRST, ['healthy', 'degraded', 'no_master', 'new', 'unknown'], ['name', 'state', 'epoch', 'changed'],
 );
 
 export function electionsPath(query: Query): string {

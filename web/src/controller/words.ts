@@ -6,6 +6,7 @@ import type { Controller, Replica, ReplicaSet, SetState } from './api';
 
 export const STATES: Record<SetState, { name: string; tone: string; help: string }> = {
   no_master: { name: 'no master', tone: 'tone-error', help: 'No master is alive: writes fail until one returns or is elected' },
+  unknown: { name: 'unknown', tone: 'tone-unknown', help: 'This controller has no heartbeat from the master yet, so the master may be down' },
   degraded: { name: 'degraded', tone: 'tone-warn', help: 'Has a master, but a replica is offline or out of sync' },
   new: { name: 'new', tone: 'tone-unknown', help: 'No master yet: the first broker to request an election becomes master' },
   healthy: { name: 'healthy', tone: '', help: 'All replicas are alive and in sync' },
@@ -27,8 +28,10 @@ export function verdictOf(c: Controller): Verdict {
     return { level: 'busy', title: `${silent.length === 1 ? 'Controller' : 'Controllers'} ${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable` };
   if (sets.total === 0) return { level: 'idle', title: 'Waiting for the first broker' };
   if (sets.no_master > 0) return { level: 'error', title: `${ofAll(sets.no_master, sets.total)} ${sets.no_master === 1 ? 'has' : 'have'} no master` };
+  if (sets.unknown > 0) return { level: 'unknown', title: `${ofAll(sets.unknown, sets.total)} ${sets.unknown === 1 ? 'has' : 'have'} no heartbeat from the master yet` };
   if (sets.degraded > 0) return { level: 'busy', title: `${ofAll(sets.degraded, sets.total)} ${sets.degraded === 1 ? 'is' : 'are'} degraded` };
-  return { level: 'idle', title: sets.total === 1 ? 'The only set is healthy' : `All ${plural(sets.total - sets.new, 'set')} with a master are healthy` };
+  if (sets.new > 0) return { level: 'busy', title: `${ofAll(sets.new, sets.total)} ${sets.new === 1 ? 'has' : 'have'} never had a master` };
+  return { level: 'idle', title: sets.total === 1 ? 'The only set is healthy' : `All ${plural(sets.total, 'set')} are healthy` };
 }
 
 /** It hears nothing new: what it shows of brokers and sets is old. */
@@ -69,29 +72,39 @@ export function replicaText(replica: Replica): string {
   return `epoch ${replica.epoch}, offset ${replica.max_offset.toLocaleString('en-US')}`;
 }
 
+function isAhead(a: Replica, b: Replica): boolean {
+  return a.epoch === b.epoch ? (a.max_offset ?? -1) > (b.max_offset ?? -1) : (a.epoch ?? -1) > (b.epoch ?? -1);
+}
+
+function longestOf(replicas: Replica[]): Replica | undefined {
+  return replicas.find((one) => !replicas.some((other) => isAhead(other, one)));
+}
+
 /** Of a set without a master, the replica whose last reported log is longer than every other. */
 export function longestLog(set: ReplicaSet): Replica | undefined {
   if (set.state !== 'no_master') return undefined;
-  const isAhead = (a: Replica, b: Replica) => (a.epoch === b.epoch ? (a.max_offset ?? -1) > (b.max_offset ?? -1) : (a.epoch ?? -1) > (b.epoch ?? -1));
   return set.replicas.find((one) => isKnown(one.max_offset) && set.replicas.every((other) => other === one || isAhead(one, other)));
 }
 
 /** What an operator does next about a set without a master; empty where nothing is to be done. */
-export function nextSteps(set: ReplicaSet, controller: Pick<Controller, 'address' | 'leader_address'>): string[] {
+export function nextSteps(set: ReplicaSet, controller: Pick<Controller, 'leader_address'>): string[] {
   const named = (all: Replica[]) => all.map((r) => `${r.id} (${r.address})`).join(', ');
   if (set.state === 'new') return ['Start a broker of the set: the first to request an election becomes master.'];
   if (set.state !== 'no_master') return [];
   const inSync = set.replicas.filter((r) => set.in_sync.includes(r.id));
   const others = set.replicas.filter((r) => r.alive && !set.in_sync.includes(r.id));
   if (controller.leader_address === null) return ['Start the controllers that are down: only a majority of them can elect a master.'];
+  const elect = `gantry controller elect ${shellWord(set.set)}`;
+  const endpoints = `--endpoints ${shellWord(controller.leader_address)}`;
   const alive = inSync.filter((r) => r.alive);
   const missing = inSync.filter((r) => !r.alive);
   if (alive.length > 0 && missing.length > 0)
     return [`Start ${missing.length === 1 ? 'broker' : 'the brokers'} ${named(missing)}. Broker ${named(alive)} is alive, but is not elected while its log may lack messages that another one has.`];
   if (alive.length > 0)
-    return [`Broker ${named(alive)} is in sync and alive: it becomes master within seconds. If not, run an election: gantry controller elect ${shellWord(set.set)} --endpoints ${shellWord(controller.leader_address)}`];
+    return [`Broker ${named(alive)} is in sync and alive: it becomes master within seconds. If not, run an election: ${elect} ${endpoints}`];
   const steps = [`Start ${inSync.length === 1 ? 'broker' : 'one of the brokers'} ${inSync.length > 0 ? named(inSync) : ids(set.in_sync)}: it was in sync, has every acknowledged message, and becomes master automatically.`];
-  if (others.length > 0)
-    steps.push(`Only if they are permanently lost: broker ${named(others)} is alive, but messages it has not replicated would be lost. mqadmin updateControllerConfig -a ${shellWord(controller.address)} -k enableElectUncleanMaster -v true lets it become master; run it on the host of every controller, and set it back to false afterwards.`);
+  const best = longestOf(others);
+  if (best)
+    steps.push(`Only if they are permanently lost: broker ${named([best])} is alive, but messages it has not replicated would be lost. To make it master, run: ${elect} --broker-id ${best.id} --force ${endpoints}`);
   return steps;
 }

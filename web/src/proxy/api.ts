@@ -33,14 +33,25 @@ export interface Proxy {
   pull_via_pop?: ConvertedGroup[];
 }
 
-/** At least half of a topic's requests of one kind have failed within `rates_over_ms`. */
+/**
+ * At least 1 % of a topic's sends or lookups, or half of its reads, have failed within `rates_over_ms`. Lookups of a topic
+ * that no name server knows count for as long as clients repeat them.
+ */
 export interface Outage {
   topic: string;
   requests: 'sends' | 'reads' | 'lookups';
   failed: number;
   completed: number;
-  /** RocketMQ's response code of the last failure. */
+  by_code: FailureCount[];
+  /** The hosts of up to three of its recent clients. */
+  clients: string[];
+}
+
+/** Lists of these have the most frequent code first. */
+export interface FailureCount {
+  /** RocketMQ's response code. */
   code: number;
+  count: number;
 }
 
 export interface ConvertedGroup {
@@ -189,8 +200,7 @@ export interface OpenTopic extends Topic {
     active: number;
     requests: number;
     failures: number;
-    /** RocketMQ's response code of the last one. */
-    last_failure: number | null;
+    failures_by_code: FailureCount[];
   }[];
 }
 

@@ -1,7 +1,7 @@
 // The mesh in words: the verdict over it, what is wrong with a broker, how long requests take. Pure.
 import { count, duration, isKnown, plural, rate } from '../format';
 import type { Level } from '../health';
-import type { Broker, Cluster, Outage, Proxy, Xds } from './api';
+import type { Broker, Cluster, FailureCount, Outage, Proxy, Xds } from './api';
 import { xdsProblems } from './xds';
 
 /** Why there is no rate. */
@@ -22,19 +22,29 @@ const OUTAGES_FIRST = 2;
 /** The names in RocketMQ's ResponseCode of the failures that clients usually meet. */
 const FAILURE_NAMES: Record<number, string> = {
   1: 'SYSTEM_ERROR', 2: 'SYSTEM_BUSY', 3: 'REQUEST_CODE_NOT_SUPPORTED', 13: 'MESSAGE_ILLEGAL', 14: 'SERVICE_NOT_AVAILABLE',
-  16: 'NO_PERMISSION', 23: 'SUBSCRIPTION_PARSE_FAILED', 24: 'SUBSCRIPTION_NOT_EXIST', 25: 'SUBSCRIPTION_NOT_LATEST',
+  16: 'NO_PERMISSION', 17: 'TOPIC_NOT_EXIST', 23: 'SUBSCRIPTION_PARSE_FAILED', 24: 'SUBSCRIPTION_NOT_EXIST', 25: 'SUBSCRIPTION_NOT_LATEST',
   26: 'SUBSCRIPTION_GROUP_NOT_EXIST', 29: 'INVALID_PARAMETER', 211: 'BROKER_NOT_EXIST', 215: 'FLOW_CONTROL', 1500: 'GO_AWAY',
 };
 
-export function failureText(code: number): string {
+const TOPIC_NOT_EXIST = 17;
+
+function failureText(code: number): string {
   return code in FAILURE_NAMES ? `${FAILURE_NAMES[code]} (code ${code})` : `code ${code}`;
+}
+
+/** "SYSTEM_BUSY (code 2)", or with several codes "90 × SYSTEM_BUSY (code 2), 3 × code 99". */
+export function failuresText(failures: FailureCount[]): string {
+  return failures.map((f) => `${failures.length > 1 ? `${count(f.count)} × ` : ''}${failureText(f.code)}`).join(', ');
 }
 
 function outageText(outage: Outage, p: Proxy): string {
   const share = outage.failed >= outage.completed ? 'All' : `${count(outage.failed)} of ${count(outage.completed)}`;
   const rejecting = p.clusters.flatMap((c) => c.brokers).filter((b) => outage.requests === 'sends' && rejects(b)).map((b) => b.name);
   const brokers = rejecting.length > 0 ? ` Brokers that reject sends: ${rejecting.join(', ')}.` : '';
-  return `${share} recent ${outage.requests} of topic ${outage.topic} failed with ${failureText(outage.code)}.${brokers}`;
+  const isMissing = outage.requests === 'lookups' && outage.by_code.some((f) => f.code === TOPIC_NOT_EXIST);
+  const cause = isMissing ? ' No running broker has the topic: its broker is down, or it was never created.' : '';
+  const clients = outage.clients.length > 0 ? ` Its clients include ${outage.clients.join(', ')}.` : '';
+  return `${share} recent ${outage.requests} of topic ${outage.topic} failed with ${failuresText(outage.by_code)}.${cause}${brokers}${clients}`;
 }
 
 function rejects(broker: Broker): boolean {
@@ -85,7 +95,8 @@ export function verdictOf(p: Proxy): Verdict {
   if (problems.length > 0) return { level: 'error', title: 'Needs attention', problems };
   if (clients === 0) return { level: 'idle', title: 'Ready, no clients connected', problems };
   if (p.requests_rate === 0) return { level: 'idle', title: `Idle, with ${plural(clients, 'connection')}`, problems };
-  return { level: isKnown(p.requests_rate) ? 'busy' : 'idle', title: `Serving ${plural(clients, 'connection')}`, problems };
+  if (!isKnown(p.requests_rate)) return { level: 'idle', title: `Ready, with ${plural(clients, 'connection')}; the traffic is not known yet`, problems };
+  return { level: 'busy', title: `Serving ${plural(clients, 'connection')}`, problems };
 }
 
 export function tabTitle(p: Proxy, live: boolean): string {

@@ -18,6 +18,8 @@ export interface List {
   counts: Record<TriggerState, number>;
   /** Triggers whose messages wait longer than their delay target. */
   late: number;
+  /** Idle triggers whose value is not known to be zero. */
+  below_activation: number;
   /** ScaledObjects that name this scaler, are not paused, and are polled at none of its replicas. */
   silent: number;
   /** Why another replica of the scaler did not send its triggers; empty: all did. */
@@ -73,6 +75,8 @@ export interface Trigger {
   summary: string;
   /** The main metric as it was measured, which can differ from the value that is reported to KEDA. */
   lag: Maybe;
+  /** A part could not be read, so more than `lag` may wait. */
+  lower_bound: boolean;
   /** The metric lag-seconds as it was measured, which replicas need to sort their common list. */
   lag_seconds: Maybe;
   late: boolean;

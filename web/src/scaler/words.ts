@@ -34,6 +34,8 @@ export function verdictOf(list: List): Verdict {
   if (all === 0) return { level: 'idle', title: 'Waiting for the first request' };
   if (counts.not_asked === all) return { level: 'unknown', title: `${ofAll(all, all)} ${all === 1 ? 'is' : 'are'} not polled` };
   if (counts.active > 0) return { level: 'busy', title: `${ofAll(counts.active, all)} ${counts.active === 1 ? 'is' : 'are'} active` };
+  if (list.peer_error) return { level: 'unknown', title: "Another replica's triggers are unknown" };
+  if (list.below_activation > 0 || counts.not_asked > 0) return { level: 'idle', title: 'No polled trigger is above its activation threshold' };
   return { level: 'idle', title: 'Healthy, nothing waiting' };
 }
 

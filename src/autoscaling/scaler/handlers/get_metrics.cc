@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "net/clock.h"
 #include "scaler/handlers/handlers.h"
 #include "triggers/definition.h"
 
@@ -35,6 +36,7 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
   }
   pass_workload(questions, ref, **trigger);
   if (metric_name == specs.front().name) (*trigger)->begin_poll();
+  const std::int64_t began_ms = net::steady_now_ms();
   const auto read = co_await (*trigger)->read(questions.reader->reading_max_age(**trigger));
   Result<double> value = fail(Errc::internal, "{} is not among what was read", metric_name);
   std::string unknown;
@@ -55,7 +57,8 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
       value = *metric->value;
     }
   }
-  record(questions, ref, &(*trigger)->info(), &read, value ? unknown : value.error().message);
+  record(questions, ref, &(*trigger)->info(), &read, value ? unknown : value.error().message,
+         net::steady_now_ms() - began_ms);
   co_return value;
 }
 

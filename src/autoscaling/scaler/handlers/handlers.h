@@ -28,7 +28,7 @@ void pass_workload(Questions& questions, const ScaledObjectRef& ref, triggers::T
 // Records what became of a question, for the page; the log hears when a trigger begins to fail, and when it is well again.
 // As ScaledObjects::record.
 void record(Questions& questions, const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
-            const Result<triggers::TriggerRead>* read, const std::string& error);
+            const Result<triggers::TriggerRead>* read, const std::string& error, std::int64_t took_ms = 0);
 
 // The trigger that the metadata describes; invalid_argument names every option that is wrong, its value and what is
 // allowed. Recorded, so that the page shows it.

@@ -8,8 +8,8 @@
 namespace gantry::scaler {
 
 void record(Questions& questions, const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
-            const Result<triggers::TriggerRead>* read, const std::string& error) {
-  const auto change = questions.objects->record(ref, trigger, read, error, net::unix_now_ms());
+            const Result<triggers::TriggerRead>* read, const std::string& error, std::int64_t took_ms) {
+  const auto change = questions.objects->record(ref, trigger, read, error, net::unix_now_ms(), took_ms);
   if (change == ScaledObjects::Change::none) return;
   const bool is_notice = change == ScaledObjects::Change::notice;
   const auto left_out = (is_notice ? questions.notice_log_limit : questions.log_limit).admit();

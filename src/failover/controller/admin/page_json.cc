@@ -5,6 +5,7 @@
 
 #include "base/json_members.h"
 #include "base/letter_case.h"
+#include "controller/elections/recommended_broker.h"
 #include "controller/status/set_json.h"
 #include "replication/explanation.h"
 
@@ -15,12 +16,11 @@ using replication::ElectionRecord;
 
 namespace {
 
-// Without a quorum, a dead master stays in the stored state. One that was never heard here may be alive.
+// Without a quorum, a dead master stays in the stored state.
 SetState shown_state(const SetView& view) {
-  const auto is_dead_master = [&](const replication::BrokerFacts& broker) {
-    return broker.broker_id == view.set.master_id && broker.epoch >= 0 && !broker.alive;
-  };
-  return std::ranges::any_of(view.facts, is_dead_master) ? SetState::no_master : state_of(view);
+  if (view.is_master_unconfirmed) return SetState::unknown;
+  const bool has_dead_master = view.set.master_id && !replication::facts_of(view.facts, *view.set.master_id).alive;
+  return has_dead_master ? SetState::no_master : state_of(view);
 }
 
 bool named(const SetView& view, std::string_view search) {
@@ -54,10 +54,11 @@ json::object row_json(const SetView& view) {
   for (std::size_t i = 0; i < set.members.size(); ++i) {
     const auto& member = set.members[i];
     const bool heard = i < view.facts.size() && view.facts[i].epoch >= 0;
+    const bool is_unconfirmed = view.is_master_unconfirmed && member.broker_id == set.master_id;
     replicas.push_back(
         {{"id", member.broker_id},
          {"address", member.address},
-         {"alive", i < view.facts.size() && view.facts[i].alive},
+         {"alive", is_unconfirmed ? json::value(nullptr) : json::value(i < view.facts.size() && view.facts[i].alive)},
          {"in_sync", set.in_sync(member.broker_id)},
          {"fitness", to_string(i < view.fitness.size() ? view.fitness[i].verdict : Fitness::Verdict::unknown)},
          {"epoch", heard ? json::value(view.facts[i].epoch) : json::value(nullptr)},
@@ -74,11 +75,12 @@ json::object row_json(const SetView& view) {
 int badness(SetState state) {
   switch (state) {
     case SetState::no_master: return 0;
-    case SetState::degraded: return 1;
-    case SetState::new_set: return 2;
-    case SetState::healthy: return 3;
+    case SetState::unknown: return 1;
+    case SetState::degraded: return 2;
+    case SetState::new_set: return 3;
+    case SetState::healthy: return 4;
   }
-  return 4;
+  return 5;
 }
 
 // `rows` are ascending by name, which decides among equals.
@@ -101,7 +103,8 @@ using Sort = SetQuery::Sort;
 constexpr std::pair<std::string_view, SetState> kStateWords[] = {{"healthy", SetState::healthy},
                                                                  {"degraded", SetState::degraded},
                                                                  {"no_master", SetState::no_master},
-                                                                 {"new", SetState::new_set}};
+                                                                 {"new", SetState::new_set},
+{"unknown", SetState::unknown}};
 constexpr std::pair<std::string_view, Sort> kSortWords[] = {
     {"name", Sort::name}, {"state", Sort::state}, {"epoch", Sort::epoch}, {"changed", Sort::changed}};
 constexpr std::size_t kOffsetMax = 1'000'000;
@@ -139,7 +142,7 @@ json::object node_json(const NodeView& node, const std::vector<SetView>& sets, s
                        {"alive", member.alive ? json::value(*member.alive) : json::value(nullptr)},
                        {"lag", member.lag ? json::value(*member.lag) : json::value(nullptr)}});
   }
-  std::uint64_t by_state[4] = {};
+  std::uint64_t by_state[std::size(kStateWords)] = {};
   for (const SetView& view : sets) ++by_state[static_cast<std::size_t>(shown_state(view))];
   const auto count = [&](SetState state) { return by_state[static_cast<std::size_t>(state)]; };
   const Readiness readiness = readiness_of(node);
@@ -163,7 +166,9 @@ json::object node_json(const NodeView& node, const std::vector<SetView>& sets, s
             {"healthy", count(SetState::healthy)},
             {"degraded", count(SetState::degraded)},
             {"no_master", count(SetState::no_master)},
-            {"new", count(SetState::new_set)}}}};
+            {"new", count(SetState::new_set)},
+            {"unknown", count(SetState::unknown)}}},
+          {"broker_conf", sets.empty() ? json::value(recommended_broker_conf()) : json::value(nullptr)}};
 }
 
 json::object sets_json(const std::vector<SetView>& sets, const SetQuery& query) {

@@ -9,6 +9,16 @@
 #include "controller/membership/member_plan.h"
 
 namespace gantry::controller {
+namespace {
+
+bool is_master_unconfirmed(const SetView& view, const Liveness& liveness, MonotonicMs now) {
+  const replication::ReplicaSet& set = view.set;
+  if (!set.master_id || !liveness.address(set.cluster_name, set.broker_name, *set.master_id, now).empty()) return false;
+  const bool is_presumed = replication::facts_of(view.facts, *set.master_id).alive;
+  return is_presumed || !liveness.heard(set.cluster_name, set.broker_name, *set.master_id);
+}
+
+}  // namespace
 
 Readiness readiness_of(const NodeView& node) {
   if (!node.member) {
@@ -75,6 +85,7 @@ std::string_view to_string(SetState state) {
     case SetState::degraded: return "degraded";
     case SetState::no_master: return "no_master";
     case SetState::new_set: return "new";
+    case SetState::unknown: break;
   }
   return "unknown";
 }
@@ -117,6 +128,7 @@ std::vector<SetView> sets_after(const Replica& replica, std::string_view after, 
   const auto& sets = replica.state().sets();
   for (auto set = sets.upper_bound(after); set != sets.end() && views.size() < count; ++set) {
     SetView& view = views.emplace_back(set->second, replica.liveness().facts(set->second, replica.now()));
+    view.is_master_unconfirmed = is_master_unconfirmed(view, replica.liveness(), replica.now());
     for (const auto& member : view.set.members) {
       view.learners += replica.is_learner(view.set, member.broker_id);
       view.fitness.push_back(replica.fitness(view.set, member.broker_id));

@@ -97,10 +97,13 @@ struct SetView {
   std::vector<replication::BrokerFacts> facts;  // as `set.members`
   std::size_t learners = 0;                     // Members that never join the sync-state set.
   std::vector<Fitness> fitness{};               // as `set.members`
+  // No current heartbeat shows the master alive, but it was never heard here, or a new leader still waits for one.
+  bool is_master_unconfirmed = false;
 
   std::size_t alive() const;
 };
-enum class SetState { healthy, degraded, no_master, new_set };  // degraded: a member is silent, or not in sync
+// degraded: a member is silent, or not in sync. Only the dashboard shows `unknown`, for an unconfirmed master.
+enum class SetState { healthy, degraded, no_master, new_set, unknown };
 SetState state_of(const SetView& view);
 std::string_view to_string(SetState state);
 

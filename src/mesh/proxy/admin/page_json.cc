@@ -10,9 +10,9 @@
 #include "base/letter_case.h"
 #include "base/json_members.h"
 #include "proxy/admin/converted_groups_view.h"
+#include "proxy/admin/outages_view.h"
 #include "proxy/admin/xds_view.h"
 #include "wire/code_names.h"
-#include "wire/codes.h"
 
 namespace gantry::proxy {
 
@@ -31,15 +31,6 @@ class Rates {
   json::value operator()(std::uint64_t now, std::uint64_t before) const {
     if (seen_.before == nullptr || now < before) return nullptr;
     return static_cast<double>(now - before) * 1000.0 / static_cast<double>(seen_.ms);
-  }
-  // The series of then, which is zero if it has come since. Null: unknown.
-  const Traffic::Series* before(std::size_t place) const {
-    static const Traffic::Series kNone;
-    if (seen_.before == nullptr) return nullptr;
-    const Traffic::Series& now = seen_.now->traffic[place];
-    if (now.topic == Traffic::kRetired) return &now;
-    const auto& then = seen_.before->traffic;
-    return place < then.size() && then[place].created_us == now.created_us ? &then[place] : &kNone;
   }
   const EndpointView* before(const std::string& address) const {
     return seen_.before == nullptr ? nullptr : endpoint_at(*seen_.before, address);
@@ -91,7 +82,6 @@ std::string_view topic_of(const Traffic::Series& series) {
 
 std::vector<Topic> topics_of(const RecentViews::Span& seen) {
   std::map<std::string_view, Topic> topics;
-  const Rates rates(seen);
   for (std::size_t place = 0; place < seen.now->traffic.size(); ++place) {
     const Traffic::Series& series = seen.now->traffic[place];
     if (series.topic == Traffic::kRetired) continue;
@@ -100,7 +90,7 @@ std::vector<Topic> topics_of(const RecentViews::Span& seen) {
     if (!series.cluster.empty()) topic.clusters.insert(series.cluster);
     topic.requests += series.requests;
     topic.failures += series.failed;
-    const Traffic::Series* before = rates.before(place);
+    const Traffic::Series* before = seen.series_before(place);
     if (before == nullptr) continue;
     if (!topic.all) topic.all = topic.sends = topic.reads = Counts{};
     topic.all->add(series, *before);
@@ -149,48 +139,6 @@ void sort_topics(std::vector<Topic>& topics, TopicQuery::Sort sort) {
     case TopicQuery::Sort::failures:
       return most([](const Topic& topic) { return std::pair(topic.all ? topic.all->failed : 0, topic.failures); });
   }
-}
-
-// Empty for the requests whose failure stops no messages.
-std::string_view outage_kind(std::int32_t code) {
-  if (code == wire::request_code::kGetRouteinfoByTopic) return "lookups";
-  if (routing::routed_as(code) == routing::kSends) return "sends";
-  return routing::routed_as(code) == routing::kReads ? "reads" : "";
-}
-
-// The kinds of request for a topic of which at least half have failed lately, those with the most failures first.
-json::array outages_json(const RecentViews::Span& seen) {
-  constexpr std::size_t kShownMax = 20;
-  struct Outage {
-    Counts lately;
-    std::int32_t code = 0;
-  };
-  const Rates rates(seen);
-  std::map<std::pair<std::string_view, std::string_view>, Outage> by_topic;
-  for (std::size_t place = 0; place < seen.now->traffic.size(); ++place) {
-    const Traffic::Series& series = seen.now->traffic[place];
-    const Traffic::Series* before = rates.before(place);
-    const std::string_view kind = outage_kind(series.code);
-    if (before == nullptr || kind.empty() || series.topic.empty()) continue;
-    Outage& outage = by_topic[{series.topic, kind}];
-    outage.lately.add(series, *before);
-    if (series.failed > before->failed) outage.code = series.last_failure;
-  }
-  std::erase_if(by_topic, [](const auto& entry) {
-    const Counts& lately = entry.second.lately;
-    return lately.failed == 0 || 2 * lately.failed < lately.answered;
-  });
-  std::vector<std::pair<std::pair<std::string_view, std::string_view>, Outage>> worst(by_topic.begin(), by_topic.end());
-  std::ranges::stable_sort(worst, std::greater(), [](const auto& entry) { return entry.second.lately.failed; });
-  json::array outages;
-  for (const auto& [key, outage] : worst | std::views::take(kShownMax)) {
-    outages.push_back(json::object{{"topic", key.first},
-                                   {"requests", key.second},
-                                   {"failed", outage.lately.failed},
-                                   {"completed", outage.lately.answered},
-                                   {"code", outage.code}});
-  }
-  return outages;
 }
 
 json::object broker_json(const BrokerView& broker, const RecentViews::Span& seen) {
@@ -291,7 +239,7 @@ json::object proxy_json(const RecentViews::Span& seen, std::int64_t now_ms) {
   Counts lately;
   const Rates rate(seen);
   for (std::size_t place = 0; place < view.traffic.size(); ++place) {
-    if (const Traffic::Series* before = rate.before(place)) lately.add(view.traffic[place], *before);
+    if (const Traffic::Series* before = seen.series_before(place)) lately.add(view.traffic[place], *before);
   }
   const Readiness readiness = readiness_of(view);
   json::object page{{"now_ms", now_ms},
@@ -341,7 +289,7 @@ Result<json::object> topic_json(const RecentViews::Span& seen, std::string_view 
     const Traffic::Series& series = seen.now->traffic[place];
     if (topic_of(series) != name) continue;
     Counts lately;
-    if (const Traffic::Series* before = rate.before(place)) lately.add(series, *before);
+    if (const Traffic::Series* before = seen.series_before(place)) lately.add(series, *before);
     const std::string_view request = wire::name_of_request(series.code);
     requests.push_back(json::object{
         {"request", request.empty() ? "other" : request},
@@ -353,7 +301,7 @@ Result<json::object> topic_json(const RecentViews::Span& seen, std::string_view 
         {"active", series.active()},
         {"requests", series.requests},
         {"failures", series.failed},
-        {"last_failure", series.last_failure == 0 ? json::value(nullptr) : json::value(series.last_failure)}});
+        {"failures_by_code", failures_json(series.failures)}});
   }
   json::object object = topic_row(*topic, seen);
   object["by_request"] = std::move(requests);

@@ -17,6 +17,9 @@ class RecentViews {
     std::shared_ptr<const ProxyView> now;     // never null
     std::shared_ptr<const ProxyView> before;  // null: there is none yet, so nothing is known of rates
     std::int64_t ms = 0;                      // between them
+
+    // The series at this place of `now`, as it was `before`. It is zero if it has come since. Null: unknown.
+    const Traffic::Series* series_before(std::size_t place) const;
   };
 
   void add(std::int64_t at_ms, ProxyView view);  // at_ms: of a clock that never goes back, later than the last one

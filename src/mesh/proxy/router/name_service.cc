@@ -147,10 +147,13 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
   auto asked = co_await ask(whom, std::move(request.command));
   if (!asked) co_return request.reply.fail(asked.error());
   if (asked->answers.empty()) {
+    if (is_routed && (whom.empty() || asked->last.code == rc::kTopicNotExist))
+      missing_topics_.not_found(topic, request.from->address(), net::steady_now_ms());
     if (whom.empty())
       co_return request.reply.send(rc::kTopicNotExist, fmt::format("no cluster is configured for topic {}", topic));
     co_return request.reply.send(std::move(asked->last));
   }
+  if (is_routed) missing_topics_.found(topic);
   View view = view_for(request.from.get(), is_cpp_client);
   if (holds_sends_) {
     view.awaits_master = [this](std::string_view name) { return clusters_.had_master_within(name, kMasterAwaitedFor); };
@@ -205,8 +208,10 @@ std::string NameService::why_none(const std::string& topic, const routing::Desti
   if (std::ranges::find(all, destination.cluster, &routing::Queues::cluster) != all.end())
     return "the topic has no queues on these brokers";
   if (hidden) return "the topic does not exist there, or another cluster's broker of the same name hides it";
-  return fmt::format("the topic does not exist there: gantry topic create {} -n {}", as_shell_word(topic),
-                     as_shell_word(name_servers));
+  return fmt::format(
+      "no running broker there has the topic: start its broker if that is down, or else run gantry topic create {} -n "
+      "{}",
+      as_shell_word(topic), as_shell_word(name_servers));
 }
 
 asio::awaitable<Result<Explanation>> NameService::explain(std::string topic, std::int32_t code, wire::Fields headers,

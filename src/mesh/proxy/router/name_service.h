@@ -14,6 +14,7 @@
 #include "proxy/discovery/clusters.h"
 #include "proxy/router/cluster_answers.h"
 #include "proxy/router/route_rules.h"
+#include "proxy/telemetry/missing_topics.h"
 #include "remoting/server.h"
 #include "routing/fifo_layouts.h"
 #include "routing/route_table.h"
@@ -64,6 +65,7 @@ class NameService {
   // As if such a request came, with these fields, from there.
   boost::asio::awaitable<Result<Explanation>> explain(std::string topic, std::int32_t code, wire::Fields headers,
                                                       routing::Labels source);
+  const MissingTopics& missing_topics() const { return missing_topics_; }
 
  private:
   struct Asked {
@@ -89,6 +91,7 @@ class NameService {
   const bool holds_sends_;
   Address address_;
   routing::FifoLayouts fifo_layouts_;
+  MissingTopics missing_topics_;
 };
 
 }  // namespace gantry::proxy

@@ -6,9 +6,18 @@
 #include "net/clock.h"
 #include "proxy/protocol/request_table.h"
 #include "proxy/protocol/responses.h"
+#include "routing/route_table.h"
 #include "wire/code_names.h"
+#include "wire/codes.h"
 
 namespace gantry::proxy {
+namespace {
+
+bool is_send_to_missing_topic(std::int32_t request_code, std::int32_t response_code) {
+  return response_code == wire::response_code::kTopicNotExist && routing::routed_as(request_code) == routing::kSends;
+}
+
+}  // namespace
 
 std::uint32_t Traffic::place_of(std::int32_t code, std::string_view topic, std::string_view cluster,
                                 std::int64_t now_us) {
@@ -62,14 +71,22 @@ void Traffic::begin(remoting::Request& request, std::string_view topic, std::str
   const std::uint32_t place = place_of(wire::name_of_request(code).empty() ? 0 : code, topic, cluster, now_us);
   series_[place].last_request_us = now_us;
   ++series_[place].requests;
+  if (now_us < series_[place].failing_until_us) series_[place].clients.add(request.from->address());
   request.reply.observe(*this, place, now_us);
 }
 
 void Traffic::answered(std::uint32_t series, std::int64_t since_us, std::int32_t code) {
+  constexpr std::int64_t kClientsNotedUs = 60'000'000;
   Series& counts = series_[series];
-  if (is_failure(code)) counts.last_failure = code;
-  ++(is_failure(code) ? counts.failed : counts.succeeded);
-  counts.latency.record(net::steady_now_us() - since_us);
+  const std::int64_t now_us = net::steady_now_us();
+  counts.latency.record(now_us - since_us);
+  if (!is_failure(code) && !is_send_to_missing_topic(counts.code, code)) {
+    ++counts.succeeded;
+    return;
+  }
+  ++counts.failed;
+  ++counts.failures[code];
+  counts.failing_until_us = now_us + kClientsNotedUs;
 }
 
 }  // namespace gantry::proxy

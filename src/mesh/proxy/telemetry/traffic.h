@@ -4,26 +4,31 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
 #include "prometheus/histogram.h"
+#include "proxy/telemetry/recent_clients.h"
 #include "remoting/server.h"
 
 namespace gantry::proxy {
 
 class Traffic final : public remoting::ReplyObserver {
  public:
+  using Failures = std::map<std::int32_t, std::uint64_t>;  // By response code.
   struct Series {
     std::int32_t code = 0;       // 0: one that RocketMQ has no name for
     std::string topic, cluster;  // empty: of none, or of none that is known
     std::uint64_t requests = 0, succeeded = 0, failed = 0;
-    std::int32_t last_failure = 0;           // its response code; 0: none has failed
     prometheus::LatencyHistogram<> latency;  // of those that are answered
     std::int64_t created_us = 0;             // tells it from an earlier series in the same place
     std::int64_t last_request_us = 0;
+    Failures failures{};
+    RecentClients clients{};            // Noted only soon after a failure, so that other requests cost nothing more.
+    std::int64_t failing_until_us = 0;  // The end of that time.
 
     std::uint64_t active() const { return requests - succeeded - failed; }
   };

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "proxy/telemetry/missing_topics.h"
 #include "proxy/telemetry/traffic.h"
 #include "proxy/config/config.h"
 #include "pull_via_pop/group_stats.h"
@@ -75,6 +76,7 @@ struct ProxyView {
   std::optional<AccessView> access{};  // Empty if nobody is checked.
   bool has_unchecked_users = false;    // A broker stores users that nobody checks, and the operator has not chosen that.
   std::string start_problem{};         // Why no broker is served yet.
+  std::vector<MissingTopics::Topic> missing_topics{};
 };
 
 // Null: nobody has had to do with it.

@@ -60,10 +60,10 @@ class Listed : public testing::Test {
 // KEDA polls all triggers of an object together, so one that is left out of the polls was edited or taken out.
 class Replaced : public testing::Test {
  protected:
-  void poll(const std::string& topic, std::int64_t at_ms) {
+  void poll(const std::string& topic, std::int64_t at_ms, std::int64_t took_ms = 0) {
     const auto trigger = trigger_on(topic);
     const auto read = lag_of_messages(5);
-    objects.record({"orders", "shop", {}}, &trigger, &read, {}, at_ms);
+    objects.record({"orders", "shop", {}}, &trigger, &read, {}, at_ms, took_ms);
   }
   void poll_with_error(const std::string& topic, std::int64_t at_ms) {
     const auto trigger = trigger_on(topic);
@@ -95,9 +95,15 @@ TEST_F(Replaced, ACorrectedTriggerIsNoLongerAnError) {
   EXPECT_EQ(errors(kNow + 20'000), 0);
 }
 
+TEST_F(Replaced, ATriggerThatIsCorrectedSecondsAfterItsFirstPollIsNoLongerAnError) {
+  poll_with_error("orders-typo", kNow);
+  poll("orders", kNow + 4'000, 20);
+  EXPECT_EQ(errors(kNow + 4'000), 0);
+}
+
 TEST_F(Replaced, AFailingTriggerStaysAnErrorBesideASlowOneAndAnAddedOne) {
   poll_with_error("missing", kNow);
-  poll("slow", kNow + 4'000);
+  poll("slow", kNow + 4'000, 4'000);
   EXPECT_EQ(errors(kNow + 4'000), 1);
   poll_with_error("missing", kNow + 30'000);
   poll("added-after-it", kNow + 30'100);

@@ -378,11 +378,22 @@ TEST(SetsForThePage, GivenFilterSearchAndWindowThenThoseRowsAndHowManyThereAre) 
   }
 }
 
+TEST(SetsForThePage, AMasterThatNoHeartbeatConfirmsIsNeitherAliveNorDead) {
+  auto sets = some_sets();
+  sets[0].is_master_unconfirmed = true;
+  const json::object answer = sets_json(sets, *parse_set_query({{"state", "unknown"}}));
+  ASSERT_EQ(names(answer), std::vector<std::string>{"broker-a"});
+  const json::value& replicas = answer.at("sets").at(0).at("replicas");
+  EXPECT_TRUE(replicas.at(0).at("alive").is_null());
+  EXPECT_EQ(replicas.at(1).at("alive"), true);
+  EXPECT_EQ(node_json(healthy_node(), sets, 5).at("sets").at("healthy"), 0);
+}
+
 TEST(SetsForThePage, GivenBadParametersThenWhatWasExpected) {
   for (const auto& [name, value, message] : std::vector<std::tuple<std::string, std::string, std::string>>{
            {"limit", "501", "limit: expected a number up to 500, got \"501\""},
            {"offset", "-1", "offset: expected"},
-           {"state", "bad", "state: expected one of healthy, degraded, no_master, new, got \"bad\""},
+           {"state", "bad", "state: expected one of healthy, degraded, no_master, new, unknown, got \"bad\""},
            {"sort", "x", "sort: expected one of"},
            {"page", "1", "page: expected one of search, state, sort, offset, limit"},
            {"search", std::string(257, 'x'), "search: expected up to 256 bytes"}}) {

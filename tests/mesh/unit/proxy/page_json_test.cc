@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <boost/json/parse.hpp>
+
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -113,6 +115,21 @@ TEST_F(PageOfTheProxy, GivenAQueryThenTopicsAreChosenAndOrdered) {
   EXPECT_THAT(std::string(topics({{"sort", "size"}}).at("error").as_string()),
               HasSubstr("sort: expected one of rate, failures, name"));
   EXPECT_EQ(topic_json(recent_.span(), "unheard").error().code, Errc::not_found);
+}
+
+TEST_F(PageOfTheProxy, AThirdOfSendsThatFailIsAnOutageWithEachCodeAndItsClients) {
+  ProxyView later = view({series(code::kSendMessageV2, "orders", "blue", 300, 100),
+                          series(code::kPullMessage, "orders", "blue", 20, 5),
+                          series(code::kSendMessageV2, "rare", "blue", 1'000, 1)});
+  later.traffic[0].failures = {{2, 10}, {14, 90}};
+  later.traffic[0].clients.add("10.1.0.7:5000");
+  later.missing_topics = {{.name = "payments", .lookups = 4}};
+  recent_.add(2'000, std::move(later));
+  EXPECT_EQ(proxy_json(recent_.span(), 7).at("outages"), json::parse(R"([
+      {"topic": "orders", "requests": "sends", "failed": 100, "completed": 300, "clients": ["10.1.0.7"],
+       "by_code": [{"code": 14, "count": 90}, {"code": 2, "count": 10}]},
+      {"topic": "payments", "requests": "lookups", "failed": 4, "completed": 4, "clients": [],
+       "by_code": [{"code": 17, "count": 4}]}])"));
 }
 
 TEST_F(PageOfTheProxy, GivenRoutesThenTheirMatchesAreWords) {

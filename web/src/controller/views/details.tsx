@@ -22,7 +22,7 @@ export function Details({ set, view, controller, now_ms }: { set: ReplicaSet; vi
           <li key={r.id}>
             <strong>{r.id}</strong> <span>{r.address}</span>{' '}
             {r.id === set.master_id && <span class="badge tone-busy">master</span>}{' '}
-            <span class={`badge ${r.alive ? '' : 'tone-error'}`}>{r.alive ? 'alive' : 'offline'}</span>{' '}
+            {r.alive === null ? <span class="badge tone-unknown">may be down</span> : <span class={`badge ${r.alive ? '' : 'tone-error'}`}>{r.alive ? 'alive' : 'offline'}</span>}{' '}
             <span class={`badge ${r.in_sync ? '' : 'tone-warn'}`}>{r.in_sync ? 'in sync' : 'not in sync'}</span>{' '}
             {r.fitness === 'unfit' && <span class="badge tone-error" title="Consumers would miss messages on it as the master. The alert names the remedy.">unfit</span>}{' '}
             <span class="muted">{replicaText(r)}</span>

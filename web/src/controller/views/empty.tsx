@@ -19,9 +19,9 @@ export function Empty({ controller: c }: { controller: Controller }) {
       <p>A replica set appears here as soon as its first broker has registered.</p>
       <ol>
         <li>
-          Add the controllers to each broker's <code>broker.conf</code>:
-          <pre tabIndex={0}>{`enableControllerMode=true\ncontrollerAddr=${addresses}\nallAckInSyncStateSet=true\nminInSyncReplicas=2`}</pre>
-          These settings keep every acknowledged message. Use three brokers per set: with two, sends fail while one is down.
+          Add the controllers and the recommended settings to each broker's <code>broker.conf</code>:
+          <pre tabIndex={0}>{`controllerAddr=${addresses}\n${c.broker_conf ?? ''}`}</pre>
+          Use three brokers per set: with two, sends fail while one is down. The manual says which messages survive a failover.
         </li>
         <li>Check the leader: <code>gantry controller status --endpoints {shellWord(addresses)}</code></li>
         <li>Still empty? Brokers must reach every controller at these addresses. Check their <code>broker.log</code> for errors.</li>

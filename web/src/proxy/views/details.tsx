@@ -2,7 +2,7 @@
 import { count, isKnown, rate } from '../../format';
 import { Value } from '../../views/value';
 import type { View } from '../feed';
-import { failureText, latency, NO_RATE, p99Text } from '../words';
+import { failuresText, latency, NO_RATE, p99Text } from '../words';
 
 export function Details({ view: { query, topic, topic_error } }: { view: View }) {
   if (topic?.topic !== query.open) return <p class="note-line">{topic_error || 'Loading requests …'}</p>;
@@ -21,7 +21,7 @@ export function Details({ view: { query, topic, topic_error } }: { view: View })
               <th scope="row">{r.request}</th>
               <td data-label="Cluster">{r.cluster ?? <span class="muted">handled by the proxy</span>}</td>
               <td class="n" data-label="Rate"><Value value={r.rate} show={rate} unit="/s" reason={NO_RATE} /></td>
-              <td class={`n ${r.failures > 0 ? 'wrong-text' : ''}`} data-label="Failed" title={r.last_failure === null ? undefined : `the last one with RocketMQ's response code ${r.last_failure}; gantry proxy --access-log shows each`}>{count(r.failures)}{r.last_failure !== null && <span class="muted"> {failureText(r.last_failure)}</span>}</td>
+              <td class={`n ${r.failures > 0 ? 'wrong-text' : ''}`} data-label="Failed" title={r.failures > 0 ? 'gantry proxy --access-log shows each' : undefined}>{count(r.failures)}{r.failures > 0 && <span class="muted"> {failuresText(r.failures_by_code)}</span>}</td>
               <td class="n" data-label="Latency">{isKnown(r.mean_us) ? <span title={p99Text(r.mean_us, r.p99_within_us)}>{latency(r.mean_us)}</span> : <span class="muted">–</span>}</td>
               <td class="n" data-label="Total">{count(r.requests)}</td>
             </tr>

@@ -92,6 +92,7 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
         </span>
       </td>
       <td class="n" data-label="Lag">
+        {polled && t.lower_bound && t.lag !== null && <span title="A part could not be read, so more may wait">at least </span>}
         <Value value={polled ? t.lag : null} show={(v) => amount(t.metrics[0]!, v)} reason={lost} />
       </td>
       <td class={t.late ? 'n late' : 'n'} data-label="Wait">
