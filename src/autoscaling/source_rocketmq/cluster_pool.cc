@@ -10,8 +10,7 @@
 namespace gantry::source_rocketmq {
 namespace {
 
-constexpr std::size_t kUserBytesMax = 1 << 20;  // With TLS and many brokers. Most users need an eighth of it.
-constexpr std::chrono::seconds kConnectsWithin{1};
+constexpr std::size_t kUserBytesMax = 1 << 20;  // With TLS and many brokers. Most users need a tenth of it.
 
 void disconnect(const PooledCluster& pooled) {
   pooled.lag->stop();
@@ -43,7 +42,7 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
     return entry.pooled;
   }
   close_idle(now);
-  if (!has_room_for_user(now)) return triggers::no_room_for_user("RocketMQ", clusters_.size());
+  if (!has_room_for_user()) return triggers::no_room_for_user("RocketMQ", clusters_.size());
   if (address.tls && !config_.tls)
     return fail(Errc::invalid_argument, "tls: the scaler has no TLS settings for RocketMQ clusters");
   rocketmq::ClusterConfig config;
@@ -66,18 +65,18 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
       std::make_shared<triggers::LagCache>(io_, std::move(source), config_.reading_max_age,
                                            triggers::LagCache::ReadAhead::on, config_.request_timeout / 2),
       std::make_shared<ArrivalPolls>(io_, *cluster), std::make_shared<lag::LatestReports>(*cluster)};
-  clusters_.emplace(std::move(key), Entry{pooled, address.access_key, address.secret_key, now, now});
+  clusters_.emplace(std::move(key), Entry{pooled, address.access_key, address.secret_key, now});
   return pooled;
 }
 
 // As many users as would fit at their largest always do. Further ones get what the process has really left, except for
 // a quarter of the limit, which readings and the other sources need.
-bool ClusterPool::has_room_for_user(std::chrono::steady_clock::time_point now) const {
+bool ClusterPool::has_room_for_user() const {
   if (clusters_.empty()) return true;
   if (clusters_.size() >= triggers::kUsersMax) return false;
   const std::size_t limit = net::memory_limit_bytes();
   if (clusters_.size() < std::max(limit / kUserBytesMax, config_.clusters_min)) return !net::is_memory_nearly_full();
-  const auto is_connecting = [&](const auto& entry) { return now - entry.second.opened_at < kConnectsWithin; };
+  const auto is_connecting = [&](const auto& entry) { return !entry.second.pooled.lag->knows_a_lag(); };
   const auto connecting = static_cast<std::size_t>(std::ranges::count_if(clusters_, is_connecting));
   return !net::is_memory_nearly_full((limit / 4) + (connecting * kUserBytesMax));
 }

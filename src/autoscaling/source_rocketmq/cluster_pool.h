@@ -72,9 +72,9 @@ class ClusterPool {
   struct Entry {
     PooledCluster pooled;
     std::string access_key, secret_key;
-    std::chrono::steady_clock::time_point opened_at, used_at;
+    std::chrono::steady_clock::time_point used_at;
   };
-  bool has_room_for_user(std::chrono::steady_clock::time_point now) const;
+  bool has_room_for_user() const;
 
   boost::asio::io_context& io_;
   ClusterPoolConfig config_;

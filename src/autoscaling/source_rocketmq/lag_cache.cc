@@ -83,6 +83,13 @@ LagCache::Key LagCache::add_entry(const lag::LagQuery& query) {
   return key;
 }
 
+bool LagCache::knows_a_lag() const {
+  return std::ranges::any_of(state_->entries, [](const auto& entry) {
+    const auto& reading = entry.second.reading;
+    return reading && *reading && (*reading)->lag;
+  });
+}
+
 void LagCache::fetch_in_background(const std::shared_ptr<State>& state, const Key& key) {
   state->scope.spawn("a reading for later", [state, key, mark = std::make_unique<UnderWay>(state, key)]() mutable {
     return fetch_for_later(state, key, std::move(mark));

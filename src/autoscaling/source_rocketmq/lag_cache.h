@@ -58,6 +58,8 @@ class LagCache {
   // The last reading, without waiting; empty until there is one. Starts another if that is older than `max_age`.
   std::optional<Result<lag::LagReading>> poll(const lag::LagQuery& query, std::chrono::milliseconds max_age);
 
+  bool knows_a_lag() const;  // Whether the last reading of some topic and group has reached all its brokers.
+
   // Cancels the readings in the background, and starts no more.
   void stop() { state_->scope.cancel(); }
 

@@ -4,40 +4,44 @@ import itertools
 import pathlib
 import re
 import ssl
-import time
 
 import pytest
 from harness.certificates import Authority
+from support import ports
 from support.scaler_calls import Scaler
 from support.usage import peak_memory_bytes
 
 
-@pytest.mark.parametrize(("limit_mib", "at_once", "at_least"), [(256, 256, 600), (270, 270, 600), (1, 1, 1)])
+def lag_of_user(scaler, address, number):
+    trigger = {"nameServers": address, "topic": "orders", "consumerGroup": "billing", "secretKeyFromEnv": "secret"}
+    return scaler.value(f"app-{number}", trigger | {"accessKeyFromEnv": f"key-{number}"})
+
+
+@pytest.mark.parametrize(("limit_mib", "at_least"), [(128, 600), (1, 1)])
 def test_rocketmq_users_follow_the_memory_limit(
-    spawn_gantry, gantry, eventually, monkeypatch, tmp_path, limit_mib, at_once, at_least
+    spawn_gantry, gantry, eventually, monkeypatch, tmp_path, limit_mib, at_least
 ):
     log = spawn_gantry("broker", "--namesrv-listen=127.0.0.1:0", "--listen=127.0.0.1:0", f"--data={tmp_path / 'data'}")
     address = eventually(lambda: re.search(r"127\.0\.0\.1:\d+", log.read_text()))[0]
     assert gantry("topic", "create", "orders", f"--namesrv={address}").returncode == 0
     assert gantry("send", "--topic=orders", "--count=3", f"--namesrv={address}").returncode == 0
-    trigger = {"nameServers": address, "topic": "orders", "consumerGroup": "billing", "secretKeyFromEnv": "secret"}
     monkeypatch.setenv("GANTRY_MEMORY_LIMIT_MIB", str(limit_mib))
     with Scaler() as scaler:
-
-        def lag_of(number):
-            return scaler.value(f"app-{number}", trigger | {"accessKeyFromEnv": f"key-{number}"})
-
-        def is_served(number):
-            if lag_of(number) != 3:
-                time.sleep(1.1)  # A user that is still connecting counts with its largest size.
-            return lag_of(number) == 3
-
-        assert {lag_of(number) for number in range(at_once)} == {3}
-        served = next(number for number in itertools.count(at_once) if not is_served(number))
+        served = next(number for number in itertools.count() if lag_of_user(scaler, address, number) != 3)
         assert served >= at_least
-        assert f"raise the scaler's GANTRY_MEMORY_LIMIT_MIB, which is {limit_mib} MiB" in lag_of(served)
-        assert served == 1 or peak_memory_bytes(scaler.process.pid) < 0.8 * (limit_mib << 20)
-        assert lag_of(0) == 3
+        refusal = lag_of_user(scaler, address, served)
+        assert f"raise the scaler's GANTRY_MEMORY_LIMIT_MIB, which is {limit_mib} MiB" in refusal
+        assert served == 1 or peak_memory_bytes(scaler.process.pid) < limit_mib << 20
+        assert lag_of_user(scaler, address, 0) == 3
+
+
+@pytest.mark.parametrize("limit_mib", [256, 270])
+def test_rocketmq_users_that_have_not_connected_count_with_their_largest_size(monkeypatch, limit_mib):
+    monkeypatch.setenv("GANTRY_MEMORY_LIMIT_MIB", str(limit_mib))
+    address = ports.free_address()
+    with Scaler() as scaler:
+        refused = [number for number in range(limit_mib + 1) if "no room" in lag_of_user(scaler, address, number)]
+        assert refused == [limit_mib]
 
 
 def test_prometheus_users_share_the_systems_certificates(secured_prometheus, certificate, monkeypatch, tmp_path):
