@@ -36,13 +36,18 @@ std::vector<std::string> entries_of(X509_NAME* name, int nid) {
 }  // namespace
 
 Stream::Stream(asio::ip::tcp::socket socket, std::shared_ptr<net::TlsContext> tls)
-    : tcp_(std::move(socket)), context_(std::move(tls)) {
-  if (context_) tls_.emplace(tcp_, context_->native());
-}
+    : tcp_(std::move(socket)), context_(std::move(tls)) {}
 
 asio::awaitable<error_code> Stream::accept_handshake() {
   error_code error;
-  if (!tls_) co_return error;
+  if (!context_) co_return error;
+  auto awaited = asio::redirect_error(asio::use_awaitable, error);
+  std::string hello(kHelloBytes, '\0');
+  hello.resize(co_await tcp_.async_read_some(asio::buffer(hello), awaited));
+  if (error) co_return error;
+  co_await asio::async_initiate<const asio::use_awaitable_t<>&, void()>(
+      [this](auto resume) { net::queue_handshake(get_executor(), std::move(resume)); }, asio::use_awaitable);
+  tls_.emplace(tcp_, context_->native());
   if ((SSL_get_verify_mode(tls_->native_handle()) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) == 0) {
     // asked for and not demanded: what is wrong with it is for the handlers to say, in words that the client can read
     tls_->set_verify_callback([this](bool verified, ssl::verify_context& context) {
@@ -52,19 +57,14 @@ asio::awaitable<error_code> Stream::accept_handshake() {
       return true;
     });
   }
-  auto awaited = asio::redirect_error(asio::use_awaitable, error);
-  std::string hello(kHelloBytes, '\0');
-  hello.resize(co_await tcp_.async_read_some(asio::buffer(hello), awaited));
-  if (error) co_return error;
-  co_await asio::async_initiate<const asio::use_awaitable_t<>&, void()>(
-      [this](auto resume) { net::queue_handshake(get_executor(), std::move(resume)); }, asio::use_awaitable);
   co_await tls_->async_handshake(ssl::stream_base::server, asio::buffer(hello), awaited);
   co_return error;
 }
 
 asio::awaitable<error_code> Stream::connect_handshake(std::string host) {
   error_code error;
-  if (!tls_) co_return error;
+  if (!context_) co_return error;
+  tls_.emplace(tcp_, context_->native());
   error_code not_an_address;
   asio::ip::make_address(host, not_an_address);
   if (not_an_address) SSL_set_tlsext_host_name(tls_->native_handle(), host.c_str());  // RFC 6066 3: names only

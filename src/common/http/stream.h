@@ -32,7 +32,7 @@ class Stream {
 
   Tcp& tcp() { return tcp_; }
   executor_type get_executor() { return tcp_.get_executor(); }
-  bool is_secure() const { return tls_.has_value(); }
+  bool is_secure() const { return context_ != nullptr; }
 
   // Of the server: a client certificate that does not verify does not end the handshake; see peer(). Nothing to do
   // for plain TCP. The caller sets the deadline.
@@ -93,7 +93,7 @@ class Stream {
 
   Tcp tcp_;
   std::shared_ptr<net::TlsContext> context_;
-  std::optional<boost::asio::ssl::stream<Tcp&>> tls_;
+  std::optional<boost::asio::ssl::stream<Tcp&>> tls_;  // Created by the handshake, which may have to wait.
   std::string refused_;  // why the client's certificate did not verify
   bool is_cancellable_ = false;
 };

@@ -8,7 +8,7 @@
 namespace gantry::net {
 namespace {
 
-constexpr int kHandshakesPerTurn = 4;
+constexpr int kHandshakesPerTurn = 2;
 
 // Each io_context has one.
 class HandshakeQueue : public boost::asio::execution_context::service {
