@@ -50,6 +50,29 @@ void play(ActivitySteps& steps, const std::vector<Happens>& story) {
   }
 }
 
+TEST(ActivitySteps, AnActiveTriggerIsNotReadWhileKedaPollsIt) {
+  ActivitySteps steps({}, milliseconds(2'000));
+  steps.was_read(true);
+  const auto pauses_until_reading = [&] {
+    int pauses = 0;
+    for (; steps.step() == Step::pause; ++pauses) steps.paused();
+    return pauses;
+  };
+  for (int poll = 0; poll < 10; ++poll) {
+    steps.told_active();
+    for (int pause = 0; pause < 6; ++pause) steps.paused();
+    ASSERT_EQ(steps.step(), Step::pause);
+  }
+  steps.told_active();
+  EXPECT_EQ(pauses_until_reading(), 13) << "a minute after the last poll";
+  steps.was_read(true);
+  steps.told_active();
+  EXPECT_TRUE(steps.told_inactive());
+  EXPECT_EQ(steps.step(), Step::read);
+  steps.was_read(true);
+  EXPECT_EQ(pauses_until_reading(), 1);
+}
+
 TEST(ActivitySteps, GivenWhatAWatchLearnsThenItDoesTheNextThing) {
   struct Row {
     const char* name;
