@@ -108,6 +108,7 @@ bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@bench/autoscaling/scaler
 	@bench/mesh/proxy
 	@"$$(tools/venv)/python" bench/mesh/grpc_proxy
+	@bench/mesh/proxy_tls
 	@bench/mesh/pull_via_pop
 	@bench/embedded_broker/lite_topics
 	@bench/mesh/xds

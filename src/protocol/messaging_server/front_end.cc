@@ -22,7 +22,8 @@ constexpr std::size_t kKiB = 1'024;
 constexpr std::size_t kMiB = kKiB * kKiB;
 constexpr std::size_t kRequestBytesMax = 256 * kKiB;  // Without the body of a send.
 
-// Each of the three kinds of memory gets a quarter of the server's limit, or of the container's.
+// Each of the three kinds of memory gets a quarter of the server's limit, or of the container's. Large messages that
+// are still arriving get an eighth.
 rpc::BudgetLimits memory_limits(const remoting::ServerLimits& limits) {
   const std::size_t all_max = std::min(limits.memory_bytes_max / 4, net::default_buffer_limit() / 2);
   return {.all_max = all_max, .one_max = limits.in_flight_bytes_max, .one_sure = 16 * kKiB};
