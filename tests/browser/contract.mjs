@@ -61,7 +61,7 @@ const trigger = {
   desired: 'n?',
   delay: { $null: true, ...delay },
   replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', observed: 's', problem: 's', unknown: 's' },
-  summary: 's', lag: 'n?', lower_bound: 'b', lag_seconds: 'n?', late: 'b', observed: 'b', formula: 's',
+  summary: 's', lag: 'n?', lag_seconds: 'n?', late: 'b', observed: 'b', formula: 's',
   comparison: { $null: true, seconds: 'n', upper_bound: 'b', real: side, predicted: side },
   error: 's', notice: 's', newest_error: 's', newest_error_at_ms: 'n?', asked_at_ms: 'n?', asked: 'n', pushes: 'b',
 };

@@ -191,7 +191,9 @@ describe('the page of a real gantry controller', () => {
     await row(page, 'orders-a').getByRole('button').click();
     master.die();
     await until('no stored master', async () => (await get(url, '/api/sets')).sets[0].master_id === null);
-    await runPrinted(/gantry controller elect .*/.exec(await page.getByTestId('next-steps').innerText())[0]);
+    const [command] = /gantry controller elect .*/.exec(await page.getByTestId('next-steps').innerText());
+    const isTooEarly = (error) => assert.match(error.stderr, /the leader is new.*try again in a few seconds/);
+    await until('a leader that has heard every broker', () => runPrinted(command).catch(isTooEarly));
     await until('broker 2 as the master', async () => (await get(url, '/api/sets')).sets[0].master_id === 2);
   });
 
@@ -210,7 +212,7 @@ describe('the page of a real gantry controller', () => {
       for (const state of states) seen.add(state);
       return states.every((state) => state === 'no_master');
     });
-    assert.deepEqual([...seen], ['unknown', 'no_master']);
+    assert.deepEqual([...seen].filter((state) => state !== 'new'), ['unknown', 'no_master']); // A set is new until its election is replayed.
   });
 
   check('GivenTenThousandSets_WhenSearchedFilteredAndPaged_ThenThePageStaysQuick', async () => {

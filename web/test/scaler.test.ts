@@ -12,7 +12,7 @@ const metric = (change: Partial<Metric>): Metric => ({ name: 'lag', value: 1234,
 const replicas: Trigger['replicas'] = { current: 2, hpa_desired: 3, min: 0, max: 20, hpa: 'keda-hpa-orders', paused: false, fallback: false, observed: '', problem: '', unknown: '' };
 const trigger: Trigger = {
   namespace: 'shop', name: 'orders', id: 'workers/orders', source: 'rocketmq', subject: '', topics: ['orders'], consumer_group: 'workers', state: 'active', active: true, delay: null, metrics: [metric({})],
-  summary: '', lag: 1234, lower_bound: false, late: false, observed: false, comparison: null, formula: '', desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,
+  summary: '', lag: 1234, late: false, observed: false, comparison: null, formula: '', desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,
 };
 
 test('GivenAnAddress_WhenReadAndWritten_ThenItIsTheSame', () => {

@@ -72,7 +72,7 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
   Metrics metrics = metrics_of(record);
   const auto delay = record.delay();
   const ObjectReplicas sizes = replicas.find(record.namespace_, record.name, record.observed);
-  return {
+  json::object trigger{
       {"namespace", record.namespace_},
       {"name", record.name},
       {"id", record.id},
@@ -88,7 +88,6 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
       {"replicas", replicas_of(sizes)},
       {"summary", headline_of(record, sizes)},
       {"lag", or_null(record.measured_of(record.main_metric()))},
-      {"lower_bound", record.is_lower_bound()},
       {"late", is_late(record, now_ms)},
       {"lag_seconds", or_null(record.measured_of(triggers::kLagSecondsMetric))},
       {"observed", record.observed},
@@ -102,6 +101,8 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
       {"asked", record.asked},
       {"pushes", record.streams > 0},
   };
+  if (record.is_lower_bound()) trigger["lower_bound"] = true;
+  return trigger;
 }
 
 json::array history_of(const TriggerRecord& record) {

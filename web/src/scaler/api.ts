@@ -75,8 +75,8 @@ export interface Trigger {
   summary: string;
   /** The main metric as it was measured, which can differ from the value that is reported to KEDA. */
   lag: Maybe;
-  /** A part could not be read, so more than `lag` may wait. */
-  lower_bound: boolean;
+  /** Present if a part could not be read, so that more than `lag` may wait. */
+  lower_bound?: true;
   /** The metric lag-seconds as it was measured, which replicas need to sort their common list. */
   lag_seconds: Maybe;
   late: boolean;

@@ -147,7 +147,7 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
   auto asked = co_await ask(whom, std::move(request.command));
   if (!asked) co_return request.reply.fail(asked.error());
   if (asked->answers.empty()) {
-    if (is_routed && (whom.empty() || asked->last.code == rc::kTopicNotExist))
+    if (is_routed && !request.is_internal && (whom.empty() || asked->last.code == rc::kTopicNotExist))
       missing_topics_.not_found(topic, request.from->address(), net::steady_now_ms());
     if (whom.empty())
       co_return request.reply.send(rc::kTopicNotExist, fmt::format("no cluster is configured for topic {}", topic));

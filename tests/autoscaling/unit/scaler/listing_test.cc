@@ -238,6 +238,18 @@ TEST_F(Listed, GivenPollsThatAreRareThenATriggerIsAskedAboutForThreeOfThem) {
   EXPECT_THAT(objects.records(), IsEmpty());
 }
 
+TEST_F(Listed, AnIdleTriggerWithMessagesOrALowerBoundIsNotCountedAsEmpty) {
+  auto few = lag_of_messages(42), bound = lag_of_messages(0);
+  few->value.active = false;
+  bound->lacks_part = true;
+  ask("empty", lag_of_messages(0));
+  ask("active", lag_of_messages(500));
+  EXPECT_EQ(listed({}).below_activation, 0U);
+  ask("few", few);
+  ask("bound", bound);
+  EXPECT_EQ(listed({}).below_activation, 2U);
+}
+
 TEST_F(Listed, GivenMetadataThatIsMendedThenItsErrorIsOver) {
   const ScaledObjectRef ref{"orders", "shop", {{"topic", "orders"}, {"consumerGroup", "orders-workers"}}};
   objects.record(ref, nullptr, nullptr, "lagThreshold: expected a positive integer, got \"x\"", kNow);
