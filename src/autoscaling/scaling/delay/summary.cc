@@ -10,13 +10,20 @@
 namespace gantry::scaling {
 namespace {
 
+// One reading's throughput can raise the capacity above the report. That figure is too rough to be shown.
+std::string reported_evidence(const Flow& flow) {
+  const double reported = flow.reported_capacity.value_or(0);
+  const std::string rate = rate_text(reported / flow.mean_weight);
+  if (flow.capacity.rate > reported) return fmt::format("one has just handled more than the expected {}", rate);
+  if (flow.is_timed_by_commits) return fmt::format("the times of their commits show that one handles {}", rate);
+  return fmt::format("the consumers report that one handles up to {}", rate);
+}
+
 std::string capacity_evidence(const Flow& flow) {
   const std::string rate = rate_text(flow.capacity.rate.value_or(0) / flow.mean_weight);
   switch (flow.capacity.basis) {
     case Capacity::Basis::configured: return fmt::format("replicaCapacity says that one handles {}", rate);
-    case Capacity::Basis::reported:
-      if (flow.is_timed_by_commits) return fmt::format("the times of their commits show that one handles {}", rate);
-      return fmt::format("the consumers report that one handles up to {}", rate);
+    case Capacity::Basis::reported: return reported_evidence(flow);
     case Capacity::Basis::measured: return fmt::format("one handled {} while the group was behind", rate);
     case Capacity::Basis::recovering:
     case Capacity::Basis::exploring: return fmt::format("a trial assumes that one handles {}", rate);

@@ -22,6 +22,16 @@ TEST(DelaySummary, AStepUpNamesWhatAllowedIt) {
   EXPECT_TRUE(reasons.contains("because the bottleneck now lets enough through to keep them busy."));
 }
 
+TEST(DelaySummary, TheConsumersAreQuotedOnlyWithTheirOwnFigure) {
+  Flow flow;
+  flow.rates_known = true;
+  flow.capacity.basis = Capacity::Basis::reported;
+  flow.capacity.rate = flow.reported_capacity = 40;
+  EXPECT_THAT(request_text(flow, 2, {}), testing::EndsWith("the consumers report that one handles up to 40/s."));
+  flow.capacity.rate = 69.1;
+  EXPECT_THAT(request_text(flow, 2, {}), testing::EndsWith("one has just handled more than the expected 40/s."));
+}
+
 TEST(DelaySummary, AWaitAboveTheTargetIsCalledThat) {
   Flow flow;
   flow.rates_known = true;
