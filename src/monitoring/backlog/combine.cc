@@ -315,12 +315,16 @@ std::shared_ptr<const LagReading> combine_known_part(const PairFacts& all, std::
 
 }  // namespace
 
+bool shows_pop(const FactsAtBroker& broker) {
+  return broker.profile.pop || broker.is_lite() || tells_pop(broker.queues) || broker.has_pop_retries();
+}
+
 void settle_mode(const std::string& topic, const std::string& group, FactsAtBroker& broker, GroupMemory& memory,
                  std::int64_t now_ms) {
   GroupProfile& profile = broker.profile;
   // A second time, the recalled mode would count as new evidence, and never be forgotten.
   if (!std::exchange(broker.has_recalled_mode, true)) {
-    profile.pop = profile.pop || broker.is_lite() || tells_pop(broker.queues) || broker.has_pop_retries();
+    profile.pop = shows_pop(broker);
     memory.modes.update(topic, group, profile, now_ms);
   }
   if (broker.member_mode != MemberMode::classic) return;

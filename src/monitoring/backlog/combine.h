@@ -14,6 +14,8 @@ LagReading combine(PairFacts facts, GroupMemory& memory, std::int64_t now_ms);
 
 // The steps of combine() by which a fetcher decides on further requests.
 
+// Whether this reading of the broker shows that the group uses POP.
+bool shows_pop(const FactsAtBroker& broker);
 // Sets the profile's mode from all the evidence so far. It may be called again with more.
 void settle_mode(const std::string& topic, const std::string& group, FactsAtBroker& broker, GroupMemory& memory,
                  std::int64_t now_ms);

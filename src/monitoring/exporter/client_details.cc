@@ -24,7 +24,7 @@ std::optional<bool> has_all_offsets(const ClusterFacts& facts, const std::string
       const auto offsets = broker.committed->find(fmt::format("{}@{}", topic, group));
       for (std::int32_t id = 0; id < stored->second.read_queues; ++id) {
         if (offsets != broker.committed->end() && offsets->second.contains(id)) continue;
-        return shows_pop(broker, topic, group) ? std::nullopt : std::optional(false);
+        return facts_at(broker, topic, group).profile.pop ? std::nullopt : std::optional(false);
       }
     }
     if (!exists) return std::nullopt;

@@ -7,7 +7,7 @@
 #include "exporter/client_details.h"
 #include "exporter/readings.h"
 #include "lag/member_names.h"
-#include "lag/stall_detector.h"
+#include "lag/reading_steps.h"
 #include "net/clock.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
@@ -262,12 +262,11 @@ asio::awaitable<void> ClusterReader::read_broker_past_stall(ClusterFacts& facts,
                                                             std::size_t width,
                                                             std::optional<TopicSelection> selection) {
   const BrokerFacts listed = facts.brokers.front();
-  lag::StallDetector detector(cluster_->io(), config_.request_timeout);
-  co_await read_broker(facts, own_topics, width, selection);
-  if (!detector.has_stalled()) co_return;
-  facts.brokers.front() = listed;
-  facts.dropped.clear();
-  co_await read_broker(facts, std::move(own_topics), width, std::move(selection));
+  co_await lag::read_past_stall(cluster_->io(), config_.request_timeout, [&] {
+    facts.brokers.front() = listed;
+    facts.dropped.clear();
+    return read_broker(facts, own_topics, width, selection);
+  });
 }
 
 asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<std::string> own_topics,
@@ -292,9 +291,7 @@ asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<s
   jobs = delay_jobs(broker);
   co_await run(cycle, std::move(jobs));
 
-  // between the two answers somebody consumed; what still contradicts itself then is clamped by the arithmetic
-  constexpr int kAttemptsMore = 2;
-  for (int attempt = 0; attempt < kAttemptsMore; ++attempt) {
+  for (int attempt = 1; attempt < lag::kReadingAttempts; ++attempt) {
     jobs.clear();
     for (auto& [group, group_facts] : broker.groups) {
       for (auto& [topic, queues] : group_facts.stats) {
@@ -471,15 +468,11 @@ asio::awaitable<void> ClusterReader::read_group(Cycle& cycle, Job job) {
   auto body = co_await ask_for<wire::ConsumerConnection>(cycle, *job.broker, "connections",
                                                          wire::make_request(code::kGetConsumerConnectionList, header));
   if (body) {
-    for (const auto& [topic, subscription] : body->subscription_table) {
-      group.details[topic].profile = lag::profile_of(*body, topic);
-      group.subscriptions.push_back(topic);
-    }
+    for (const auto& [topic, subscription] : body->subscription_table) group.subscriptions.push_back(topic);
     auto& clients = group.clients.emplace();
     for (const wire::Connection& client : body->connection_set) {
       clients.push_back({client.client_id, client.client_addr, {}});
     }
-    group.consume_type = body->consume_type;
     group.message_model = body->message_model;
     group.listed = std::make_shared<wire::ConsumerConnection>(std::move(*body));
   } else if (body.error().code == Errc::not_found) {

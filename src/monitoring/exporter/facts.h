@@ -68,7 +68,6 @@ struct GroupFacts {
   bool is_listed = false;                           // 201; offsets can outlive their group
   std::string lite_parent;                          // 201; empty unless the group reads lite topics
   std::optional<std::vector<ClientFacts>> clients;  // 203; nobody: an empty list
-  std::string consume_type;                         // of the clients
   std::string message_model;
   std::shared_ptr<const wire::ConsumerConnection> listed;          // null without clients
   std::vector<std::string> subscriptions;                          // topics

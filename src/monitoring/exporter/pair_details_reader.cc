@@ -2,6 +2,7 @@
 
 #include "backlog/arithmetic.h"
 #include "exporter/readings.h"
+#include "lag/reading_steps.h"
 #include "wire/bodies/consumer.h"
 
 namespace gantry::exporter {
@@ -13,14 +14,9 @@ boost::asio::awaitable<void> PairDetailsReader::read(rocketmq::AdminQueries admi
   if (topic == broker.topics.end() || !topic->second.queues || group.message_model == wire::kBroadcasting) co_return;
   PairDetails& details = group.details[topic_name];
   lag::FactsByQueue facts = queue_facts(broker, topic_name, group_name);
-  for (auto& [id, queue] : facts) {
-    if (!lag::lacks_min_offset(queue)) continue;
-    const auto offset = co_await admin.min_offset(broker.address, topic_name, id);
-    if (!offset) break;
-    queue.min_offset = details.min_offsets[id] = *offset;
-  }
+  details.min_offsets = co_await lag::read_min_offsets(admin, broker.address, topic_name, facts);
   lag::GroupProfile& profile = details.profile;
-  profile.connected = group.clients && !group.clients->empty();
+  if (group.listed) profile = lag::profile_of(*group.listed, topic_name);
   profile = co_await probe_.complete(admin, broker.address, topic_name, group_name, profile, lag::progress_of(facts));
   details.is_mode_unread = profile.connected && !profile.pop && admin.out_of_time() &&
                            !probe_.has_probed(broker.address, topic_name, group_name);

@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "backlog/combine.h"
+#include "backlog/retry_topics.h"
 #include "base/temporary.h"
 #include "queueing/client_id.h"
 #include "queueing/member_id.h"
 #include "queueing/topic_names.h"
 #include "wire/bodies/heartbeat.h"
-#include "wire/pop_receipt.h"
 
 namespace gantry::exporter {
 namespace {
@@ -23,12 +23,6 @@ using Committed = std::map<std::int32_t, std::int64_t>;
 const Committed* committed_of(const BrokerFacts& broker, std::string_view topic, std::string_view group) {
   const auto found = broker.committed->find(fmt::format("{}@{}", topic, group));
   return found == broker.committed->end() ? nullptr : &found->second;
-}
-
-// Whether the group has an offset in the topic: in %RETRY%GROUP_TOPIC one that is not there shows that it is the retry topic
-// of another group, which is called GROUP_TOPIC (lag/rocketmq_lag.h).
-bool committed_in(const BrokerFacts& broker, std::string_view topic, std::string_view group) {
-  return broker.committed && committed_of(broker, topic, group) != nullptr;
 }
 
 const GroupFacts* group_of(const BrokerFacts& broker, std::string_view group) {
@@ -53,17 +47,33 @@ std::optional<std::int64_t> offset_in(const Committed* committed, std::int32_t q
   return at == committed->end() ? std::nullopt : std::optional(at->second);
 }
 
-// Messages that the group has still to take from a retry topic; 0 when the topic does not exist.
-std::optional<std::int64_t> pending_in(const BrokerFacts& broker, const std::string& topic, std::string_view group) {
-  const auto found = broker.topics.find(topic);
-  if (found == broker.topics.end()) return 0;
-  if (!found->second.queues || !broker.committed) return std::nullopt;
-  const Committed* committed = committed_of(broker, topic, group);
-  std::int64_t total = 0;
-  for (const TopicQueue& queue : *found->second.queues) {
-    total += lag::pending_in(queue, offset_in(committed, queue.queue_id));
+// Messages that the group has still to take. Errors: not_found if the topic does not exist, or is another group's.
+std::expected<std::int64_t, Errc> pending_in(const BrokerFacts& broker, const lag::RetryTopic& topic,
+                                             std::string_view group) {
+  const auto found = broker.topics.find(topic.name);
+  if (found == broker.topics.end()) return std::unexpected(Errc::not_found);
+  if (!found->second.queues || !broker.committed) return std::unexpected(Errc::unavailable);
+  const Committed* committed = committed_of(broker, topic.name, group);
+  std::vector<lag::RetryQueue> queues;
+  for (const TopicQueue& queue : *found->second.queues) queues.push_back({queue, offset_in(committed, queue.queue_id)});
+  if (const auto pending = lag::pending_retries(topic, queues)) return *pending;
+  return std::unexpected(Errc::not_found);
+}
+
+// Empty if it is unknown.
+std::optional<std::int64_t> count_of(std::expected<std::int64_t, Errc> pending) {
+  if (pending || pending.error() == Errc::not_found) return pending.value_or(0);
+  return std::nullopt;
+}
+
+Result<lag::Retries> retries_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  lag::Retries retries;
+  for (const lag::RetryTopic& one : lag::retry_topics(topic, group)) {
+    const auto pending = pending_in(broker, one, group);
+    if (!count_of(pending)) return fail(pending.error(), "the offsets of {} were not read", one.name);
+    if (pending) lag::add_retries(retries, one, *pending);
   }
-  return total;
+  return retries;
 }
 
 std::optional<std::int64_t> stored_in(const BrokerFacts& broker, const std::string& topic) {
@@ -87,35 +97,8 @@ std::pair<std::string_view, std::string_view> split_key(std::string_view key) {
 }
 void split_key(Temporary<std::string> auto&& key) = delete;
 
-lag::Inflow inflow_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
-  if (broker.is_slave) return lag::Inflow::unknown;
-  if (!broker.topics.at(topic).is_read_only) return lag::Inflow::open;
-  std::optional<std::int64_t> retries = pending_in(broker, queueing::retry_topic(group), group);
-  add(retries, pending_in(broker, wire::pop_retry_topic_v2(topic, group), group));
-  if (const std::string v1 = wire::pop_retry_topic_v1(topic, group); committed_in(broker, v1, group))
-    add(retries, pending_in(broker, v1, group));
-  if (!retries) return lag::Inflow::unknown;
-  return *retries > 0 ? lag::Inflow::open : lag::Inflow::closed;
-}
-
 lag::FactsAtBroker unread_broker(const std::string& name) {
   return {.name = name, .failed = Error{Errc::unavailable, "a broker's offsets were not read"}};
-}
-
-lag::FactsAtBroker facts_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
-  lag::FactsAtBroker facts{.name = broker.name, .is_slave = broker.is_slave, .is_disputed = broker.is_disputed};
-  facts.inflow = inflow_at(broker, topic, group);
-  facts.queues = queue_facts(broker, topic, group);
-  facts.members.emplace();
-  if (const GroupFacts* known = group_of(broker, group)) {
-    if (const auto details = known->details.find(topic); details != known->details.end())
-      facts.profile = details->second.profile;
-    facts.profile.broadcasting = known->message_model == wire::kBroadcasting;
-    facts.members.emplace(known->listed);
-    if (!known->clients) facts.members.emplace(fail(Errc::unavailable, "the request failed"));
-  }
-  facts.profile.pop = shows_pop(broker, topic, group);
-  return facts;
 }
 
 bool has_unread_mode(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
@@ -168,18 +151,25 @@ lag::FactsByQueue queue_facts(const BrokerFacts& broker, const std::string& topi
   return all;
 }
 
-bool shows_pop(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
-  const std::string v1 = wire::pop_retry_topic_v1(topic, group);
-  if (broker.topics.contains(v1) && committed_in(broker, v1, group)) return true;
-  if (broker.topics.contains(wire::pop_retry_topic_v2(topic, group))) return true;
-  const GroupFacts* facts = group_of(broker, group);
-  if (facts == nullptr) return false;
-  if (facts->consume_type == wire::kConsumePop) return true;
-  const auto details = facts->details.find(topic);
-  if (details != facts->details.end() && details->second.profile.pop) return true;
-  const auto stats = facts->stats.find(topic);
-  return stats != facts->stats.end() &&
-         std::ranges::any_of(stats->second, [](const GroupQueue& queue) { return queue.pop_in_flight.has_value(); });
+lag::FactsAtBroker facts_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  lag::FactsAtBroker facts{.name = broker.name, .is_slave = broker.is_slave, .is_disputed = broker.is_disputed};
+  const TopicFacts& stored = broker.topics.at(topic);
+  if (stored.queues) facts.queues = queue_facts(broker, topic, group);
+  facts.members.emplace();
+  if (const GroupFacts* known = group_of(broker, group)) {
+    if (const auto details = known->details.find(topic); details != known->details.end()) {
+      facts.profile = details->second.profile;
+    } else if (known->listed) {
+      facts.profile = lag::profile_of(*known->listed, topic);
+    }
+    facts.members.emplace(known->listed);
+    if (!known->clients) facts.members.emplace(fail(Errc::unavailable, "the request failed"));
+  }
+  // The retries are reported for the whole group, so a pair takes only these two conclusions from them.
+  const Result<lag::Retries> retries = retries_at(broker, topic, group);
+  facts.profile.pop = lag::shows_pop(facts) || (retries && retries->pop);
+  if (!broker.is_slave) facts.inflow = stored.is_read_only ? lag::inflow_of(retries) : lag::Inflow::open;
+  return facts;
 }
 
 bool lacks_offsets(const ClusterFacts& facts, const BrokerFacts& broker, const std::string& topic,
@@ -402,19 +392,20 @@ void Readings::read_group(std::string_view name) {
     if (broker.failed) continue;
     if (group.cluster.empty()) group.cluster = broker.cluster;
     exists = exists || broker.topics.contains(retry) || broker.topics.contains(dead_letters);
-    const auto classic = pending_in(broker, retry, name);
+    const auto classic = count_of(pending_in(broker, lag::classic_retry_topic(name), name));
     add(group.classic_retry, classic);
     add(group.retry, classic);
     // those of POP, in both namings: %RETRY%group_topic and %RETRY%group+topic; another group may begin with this name
     for (auto it = broker.topics.lower_bound(retry); it != broker.topics.end() && it->first.starts_with(retry); ++it) {
       if (it->first.size() < retry.size() + 2) continue;
       const std::string topic = it->first.substr(retry.size() + 1);
-      if (it->first != wire::pop_retry_topic_v1(topic, own) && it->first != wire::pop_retry_topic_v2(topic, own))
-        continue;
       if (!broker.topics.contains(topic)) continue;
-      const bool v1 = it->first[retry.size()] == '_';
-      if (v1 && broker.committed && !committed_in(broker, it->first, name)) continue;
-      const auto pending = pending_in(broker, it->first, name);
+      const auto candidates = lag::retry_topics(topic, own);
+      const auto named = std::ranges::find(candidates, it->first, &lag::RetryTopic::name);
+      if (named == candidates.end()) continue;
+      const auto found = pending_in(broker, *named, name);
+      if (!found && found.error() == Errc::not_found) continue;
+      const auto pending = count_of(found);
       add(group.retry, pending);
       add(group.pop_retry.try_emplace(it->first, 0).first->second, pending);
     }

@@ -54,8 +54,8 @@ bool is_own_topic(std::string_view topic);
 // Joins all that a broker said of a topic and group. The topic's queues must have been read.
 lag::FactsByQueue queue_facts(const BrokerFacts& broker, const std::string& topic, const std::string& group);
 
-// Whether what the broker said in this cycle shows that the group consumes the topic by POP.
-bool shows_pop(const BrokerFacts& broker, const std::string& topic, const std::string& group);
+// The same with the group's profile and members. The broker must have the topic.
+lag::FactsAtBroker facts_at(const BrokerFacts& broker, const std::string& topic, const std::string& group);
 
 // Whether the broker may hold the topic, and the bulk requests did not give the group's offsets in it.
 bool lacks_offsets(const ClusterFacts& facts, const BrokerFacts& broker, const std::string& topic,

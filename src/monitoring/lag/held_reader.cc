@@ -5,6 +5,12 @@
 
 namespace gantry::lag {
 
+void HeldQuery::add(const FactsAtBroker& broker, rocketmq::MemberList members) {
+  lists.push_back(std::move(members));
+  offsets[broker.name] = progress_of(broker.queues);
+  if (broker.profile.filter && !broker.profile.filter->matches_everything()) own_share.reset();
+}
+
 boost::asio::awaitable<Held> HeldReader::read(HeldQuery query, ReportWait wait) {
   constexpr std::chrono::minutes kUnusedFor{15};
   const ReportTime now = ReportTime::clock::now();

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "backlog/held_by_pop.h"
+#include "backlog/pair_facts.h"
 #include "lag/deliveries.h"
 #include "lag/latest_reports.h"
 
@@ -23,6 +24,9 @@ struct HeldQuery {
   Deliveries::Offsets offsets{};
   std::optional<double> own_share = 1;     // Of the topic's new messages. Empty if a filter's share is unknown.
   std::optional<ReportTime> offsets_at{};  // When the last of them had been read, if that was not just now.
+
+  // Adds a broker for which lacks_held() is true.
+  void add(const FactsAtBroker& broker, rocketmq::MemberList members);
 };
 
 // Use it on the thread of the cluster's io_context; it must outlive its calls.

@@ -1,18 +1,18 @@
 #include "lag/rocketmq_lag.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "backlog/combine.h"
 #include "backlog/retired.h"
 #include "lag/client_facts.h"
 #include "lag/pop_activity.h"
-#include "lag/stall_detector.h"
+#include "lag/reading_steps.h"
 #include "net/clock.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/member_reports.h"
 #include "wire/bodies/heartbeat.h"
-#include "wire/pop_receipt.h"
 
 namespace gantry::lag {
 
@@ -122,12 +122,7 @@ asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin
   for (const auto& [queue, offsets] : consume_stats->offset_table) {
     if (queue.topic == query.topic) add_group(facts, group_queue(queue.queue_id, offsets));
   }
-  for (auto& [id, queue] : facts) {
-    if (!lacks_min_offset(queue)) continue;
-    const auto offset = co_await admin.min_offset(address, query.topic, id);
-    if (!offset) break;
-    queue.min_offset = *offset;
-  }
+  co_await read_min_offsets(admin, address, query.topic, facts);
   if (spans) {
     for (const wire::QueueTimeSpan& span : spans->consume_time_span_set) {
       add_delay(facts, span.message_queue.queue_id, span.delay_time_ms, span.min_timestamp_ms);
@@ -171,47 +166,38 @@ asio::awaitable<Result<std::int64_t>> RocketmqLag::stored_in(AdminQueries admin,
 }
 
 asio::awaitable<Result<std::int64_t>> RocketmqLag::pending_in(AdminQueries admin, std::string address,
-                                                              std::string topic, std::string group, RetryTopic kind) {
-  auto stats = co_await admin.topic_stats(address, topic);
+                                                              RetryTopic topic, std::string group) {
+  auto stats = co_await admin.topic_stats(address, topic.name);
   if (!stats) co_return std::unexpected(stats.error());
   // asked one by one: a group whose consumers pull does not subscribe to its retry topic, and 208 then leaves it out
   std::vector<asio::awaitable<Result<std::optional<std::int64_t>>>> questions;
   for (const auto& [queue, offsets] : stats->offset_table) questions.push_back(admin.committed(address, group, queue));
   auto answers = co_await rocketmq::gather(cluster_->io(), std::move(questions));
-  std::int64_t total = 0;
-  std::size_t i = 0;
-  bool any = kind == RetryTopic::own;
+  std::vector<RetryQueue> queues;
   for (const auto& [queue, offsets] : stats->offset_table) {
-    const auto& committed = answers[i++];
+    const auto& committed = answers[queues.size()];
     if (!committed) co_return std::unexpected(committed.error());
-    if (kind == RetryTopic::own_if_committed && !*committed) continue;
-    any = true;
-    total += lag::pending_in({queue.queue_id, offsets.min_offset, offsets.max_offset}, *committed);
+    queues.push_back({{queue.queue_id, offsets.min_offset, offsets.max_offset}, *committed});
   }
-  if (!any) co_return fail(Errc::not_found, "{} is not of group {}", topic, group);
-  co_return total;
+  if (const auto pending = pending_retries(topic, queues)) co_return *pending;
+  co_return fail(Errc::not_found, "{} is not of group {}", topic.name, group);
 }
 
-// The retry topic of classic consumers, and those of POP in both namings. That the group has one of the latter shows that
-// it consumes by POP.
 asio::awaitable<Result<Retries>> RocketmqLag::retries_of(AdminQueries admin, std::string address, LagQuery query) {
+  const auto topics = retry_topics(query.topic, query.group);
   std::vector<asio::awaitable<Result<std::int64_t>>> requests;
-  const std::string v1 = wire::pop_retry_topic_v1(query.topic, query.group);
-  const std::string v2 = wire::pop_retry_topic_v2(query.topic, query.group);
-  requests.push_back(pending_in(admin, address, rocketmq::retry_topic(query.group), query.group, RetryTopic::own));
-  requests.push_back(pending_in(admin, address, v1, query.group, RetryTopic::own_if_committed));
-  requests.push_back(pending_in(admin, address, v2, query.group, RetryTopic::own));
+  requests.reserve(topics.size());
+  for (const RetryTopic& topic : topics) requests.push_back(pending_in(admin, address, topic, query.group));
   auto answers = co_await rocketmq::gather(cluster_->io(), std::move(requests));
   Retries retries;
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    if (answers[i]) {
-      retries.messages += *answers[i];
-      if (i == 0) retries.group = {*answers[i], *answers[i]};
-      if (i > 0) retries.pop = true;
-    } else if (answers[i].error().code == Errc::permission_denied && i > 0 && rocketmq::split_endpoint(address)) {
+  for (const auto& [topic, pending] : std::views::zip(topics, answers)) {
+    if (pending) {
+      add_retries(retries, topic, *pending);
+    } else if (pending.error().code == Errc::permission_denied && topic.is_of_pop() &&
+               rocketmq::split_endpoint(address)) {
       continue;  // Only a user whose group uses POP has rights on these names.
-    } else if (answers[i].error().code != Errc::not_found) {
-      co_return std::unexpected(answers[i].error());
+    } else if (pending.error().code != Errc::not_found) {
+      co_return std::unexpected(pending.error());
     }
   }
   co_return retries;
@@ -292,7 +278,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
     requests.push_back(into(stored_in(admin, address, rocketmq::dead_letter_topic(query.group)), part.dead_letters));
   if (needs.consumers) requests.push_back(read_members(admin, address, query, part));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
-  for (int attempt = 1; facts && attempt < config_.attempts; ++attempt) {
+  for (int attempt = 1; facts && attempt < kReadingAttempts; ++attempt) {
     if (!(any_racing(*facts) || part.has_stale_retries) || admin.out_of_time()) break;
     const FactsByQueue before = std::move(*facts);
     facts = co_await read_facts(admin, broker, query, &told, &part);
@@ -327,8 +313,7 @@ asio::awaitable<Inflow> RocketmqLag::read_inflow(AdminQueries admin, const LagQu
   if (!is_filtered && !part.is_lite() && std::ranges::any_of(part.queues, is_behind)) co_return Inflow::open;
   Fact<Retries> retries = part.retries;
   if (!retries) retries = co_await retries_of(admin, part.address, query);
-  if (!*retries) co_return Inflow::unknown;
-  if ((*retries)->messages > 0) co_return Inflow::open;
+  if (const Inflow inflow = inflow_of(*retries); inflow != Inflow::closed) co_return inflow;
   std::vector<std::string> topics{query.topic, rocketmq::retry_topic(query.group)};
   const auto delayed = co_await delayed_.read(part.address, std::move(topics));
   if (delayed) co_return delayed->at(0) + delayed->at(1) > 0 ? Inflow::open : Inflow::closed;
@@ -410,9 +395,7 @@ asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vect
   std::vector<rocketmq::MemberList> reporters;
   for (BrokerPart& part : parts) {
     if (part.has_members() && needs.consumers && lacks_held(part)) {
-      holders.lists.push_back(part.member_list());
-      holders.offsets[part.name] = progress_of(part.queues);
-      if (part.profile.filter && !part.profile.filter->matches_everything()) holders.own_share.reset();
+      holders.add(part, part.member_list());
       sample = {sample.matching + part.sample.matching, sample.all + part.sample.all};
     }
     if (part.has_members() && wants_reports) reporters.push_back(part.member_list());
@@ -441,12 +424,9 @@ asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vect
 
 asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   Result<LagReading> reading;
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    StallDetector detector(cluster_->io(), cluster_->config().request_timeout);
-    reading = co_await read_once(query);
-    if (!detector.has_stalled()) co_return reading;
-  }
-  if (reading) reading->estimates.emplace_back("this process stalled during the reading");
+  const bool is_sound = co_await read_past_stall(cluster_->io(), cluster_->config().request_timeout,
+                                                 [&] { return into(read_once(query), reading); });
+  if (reading && !is_sound) reading->estimates.emplace_back("this process stalled during the reading");
   co_return reading;
 }
 

@@ -14,6 +14,7 @@
 #include "backlog/group_memory.h"
 #include "backlog/pair_facts.h"
 #include "backlog/recent_subscriptions.h"
+#include "backlog/retry_topics.h"
 #include "lag/backlog_scanner.h"
 #include "lag/delayed_reader.h"
 #include "lag/disabled_groups.h"
@@ -34,7 +35,6 @@ struct RocketmqLagConfig {
   // A broker that held the topic and left the route is unknown, not gone, for that long: a name server drops a dead
   // broker at once, with all the messages that are still on its disk.
   std::chrono::seconds remember_broker{3'600};
-  int attempts = 3;  // readings that contradict themselves are made again
   // A reading ends within this, however many name servers and brokers do not answer: what had no time is unknown.
   // At least the time of one request.
   std::chrono::milliseconds timeout{10'000};
@@ -83,13 +83,9 @@ class RocketmqLag : public LagSource {
                                                           BrokerPart* part);
   boost::asio::awaitable<void> ask_committed(rocketmq::AdminQueries admin, std::string name, std::string address,
                                              LagQuery query, FactsByQueue& facts);
-  // %RETRY%GROUP_TOPIC, where POP keeps the retries of TOPIC for GROUP, is also the retry topic of a group that is called
-  // GROUP_TOPIC. A broker that makes it for POP gives GROUP an offset in it at once, and each POP does; so where it has
-  // none, the topic is another group's. '+' of the second naming stands in no group's name.
-  enum class RetryTopic { own, own_if_committed };
   // Messages of a retry topic that wait for the group; not_found when it does not exist, or is another group's.
   boost::asio::awaitable<Result<std::int64_t>> pending_in(rocketmq::AdminQueries admin, std::string address,
-                                                          std::string topic, std::string group, RetryTopic kind);
+                                                          RetryTopic topic, std::string group);
   boost::asio::awaitable<Result<std::int64_t>> stored_in(rocketmq::AdminQueries admin, std::string address,
                                                          std::string topic);
   boost::asio::awaitable<Result<Retries>> retries_of(rocketmq::AdminQueries admin, std::string address, LagQuery query);
