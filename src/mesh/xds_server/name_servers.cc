@@ -1,7 +1,6 @@
 #include "xds_server/name_servers.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "rocketmq/cluster.h"
@@ -97,18 +96,11 @@ void NameServers::seek_masters(std::function<void(bool)> done) {
 }
 
 std::vector<wire::BrokerData> NameServers::masters_missing_from(const Brokers& listed) const {
-  std::set<std::string> taken;  // A former master may be listed as a slave, or its address may have been reused.
-  for (const auto& [name, broker] : listed) {
-    for (const auto& [id, address] : broker.broker_addrs) taken.insert(address);
-  }
+  const rocketmq::BrokerListing listing(listed);
   std::vector<wire::BrokerData> missing;
   for (const auto& [name, broker] : brokers_) {
-    const std::string* master = rocketmq::master_of(broker);
-    const auto now = listed.find(name);
-    const auto since = unregistered_since_.find(name);
-    const bool has_master = now != listed.end() && rocketmq::master_of(now->second) != nullptr;
-    const bool expired = since != unregistered_since_.end() && Clock::now() - since->second > kUnregisteredMax;
-    if (master != nullptr && !has_master && !expired && !taken.contains(*master)) missing.push_back(broker);
+    if (!unregistered_.has_expired(name, Clock::now()) && listing.has_dropped_master(name, broker))
+      missing.push_back(broker);
   }
   return missing;
 }
@@ -123,13 +115,14 @@ void NameServers::update_brokers(Brokers listed, std::function<void()> done) {
 
   probe_all(masters,
             [this, missing, listed = std::move(listed), done = std::move(done)](const Responses& responses) mutable {
-              auto before = std::exchange(unregistered_since_, {});
+              std::vector<std::string> responding;
               for (std::size_t i = 0; i < missing.size(); ++i) {
                 if (!responses[i]) continue;
                 const std::string& name = missing[i].broker_name;
                 listed[name] = missing[i];
-                unregistered_since_[name] = before.try_emplace(name, Clock::now()).first->second;
+                responding.push_back(name);
               }
+              unregistered_.keep_only(responding, Clock::now());
               brokers_ = std::move(listed);
               done();
             });

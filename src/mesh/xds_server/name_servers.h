@@ -18,6 +18,7 @@
 #include "net/watched_tls.h"
 #include "remoting/client.h"
 #include "rocketmq/name_servers.h"
+#include "rocketmq/unlisted_masters.h"
 #include "xds_server/topology.h"
 
 namespace gantry::xds_server {
@@ -30,7 +31,6 @@ class NameServers {
 
   // A proxy waits 1.5 s for a route.
   static constexpr std::chrono::milliseconds kRequestTimeout{1'000};
-  static constexpr std::chrono::minutes kUnregisteredMax{2};
 
   // `tls` is null for plaintext.
   NameServers(boost::asio::io_context& io, std::shared_ptr<net::WatchedTls> tls);
@@ -49,7 +49,7 @@ class NameServers {
 
   const Brokers& brokers() const { return brokers_; }
   // Whether the broker is known only because it still responds.
-  bool is_unregistered(const std::string& broker) const { return unregistered_since_.contains(broker); }
+  bool is_unregistered(const std::string& broker) const { return unregistered_.contains(broker); }
   bool is_available() const { return error_.empty(); }
   const std::string& error() const { return error_; }
   // How the name servers' broker lists differed at the last refresh.
@@ -70,7 +70,7 @@ class NameServers {
   std::vector<rocketmq::Disagreement> disagreements_;
   bool addresses_changed_ = false;
   Brokers brokers_;
-  std::map<std::string, Clock::time_point> unregistered_since_;
+  rocketmq::UnlistedMasters unregistered_;
   std::string error_ = "no name server has responded yet";
   net::Scope scope_{io_};
 };

@@ -3,7 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <set>
+#include <ranges>
 #include <utility>
 
 #include "proxy/discovery/discovery.h"
@@ -117,14 +117,11 @@ asio::awaitable<void> BrokerDirectory::look_up_masters() {
 }
 
 BrokerDirectory::Brokers BrokerDirectory::masters_missing_in(const Brokers& named) {
-  std::set<std::string_view> taken;  // addresses: whoever was master there may be a slave now, or another broker
-  for (const auto& [name, broker] : named) {
-    for (const auto& [id, address] : broker.broker_addrs) taken.insert(address);
-  }
+  const rocketmq::BrokerListing listing(named);
   if (!named.empty() && std::exchange(inherited_, false)) {
     const bool are_the_same = std::ranges::any_of(brokers_, [&](const auto& known) {
       const std::string* master = rocketmq::master_of(known.second);
-      return master != nullptr && taken.contains(*master);
+      return master != nullptr && listing.has_address(*master);
     });
     if (!are_the_same) {
       for (const auto& [name, broker] : brokers_) {
@@ -138,25 +135,15 @@ BrokerDirectory::Brokers BrokerDirectory::masters_missing_in(const Brokers& name
     }
   }
   Brokers missing;
-  const auto look_at = [&](const std::string& name, const wire::BrokerData& broker) {
-    const auto named_now = named.find(name);
-    const bool has_master = named_now != named.end() && rocketmq::master_of(named_now->second) != nullptr;
-    const std::string* master = rocketmq::master_of(broker);
-    if (!has_master && master != nullptr && !taken.contains(*master)) missing.emplace(name, broker);
-  };
+  const auto now = std::chrono::steady_clock::now();
   for (const auto& [name, broker] : brokers_) {
-    if (!was_unnamed_for_long(name)) look_at(name, broker);
+    if (!unnamed_.has_expired(name, now) && listing.has_dropped_master(name, broker)) missing.emplace(name, broker);
   }
   for (const auto& [name, missed] : missed_) {
-    if (missed.restarts && std::chrono::steady_clock::now() - missed.since <= kUnnamedFor)
-      look_at(name, *missed.restarts);
+    const bool may_return = missed.restarts && now - missed.since <= rocketmq::UnlistedMasters::kKeptFor;
+    if (may_return && listing.has_dropped_master(name, *missed.restarts)) missing.emplace(name, *missed.restarts);
   }
   return missing;
-}
-
-bool BrokerDirectory::was_unnamed_for_long(std::string_view broker) const {
-  const auto since = unnamed_.find(broker);
-  return since != unnamed_.end() && std::chrono::steady_clock::now() - since->second > kUnnamedFor;
 }
 
 void BrokerDirectory::inherit(const BrokerDirectory& former) {
@@ -186,14 +173,10 @@ void BrokerDirectory::take(Brokers brokers, Brokers unnamed) {
         unnamed.size());
   for (const auto& [name, broker] : brokers_) {
     if (!brokers.contains(name) && !unnamed.contains(name))
-      missed_.try_emplace(name, now, was_unnamed_for_long(name) ? std::nullopt : std::optional(broker));
+      missed_.try_emplace(name, now, unnamed_.has_expired(name, now) ? std::nullopt : std::optional(broker));
   }
-  const auto before = std::exchange(unnamed_, {});
-  for (auto& [name, broker] : unnamed) {
-    const auto since = before.find(name);
-    unnamed_.emplace(name, since == before.end() ? now : since->second);
-    brokers.insert_or_assign(name, std::move(broker));
-  }
+  unnamed_.keep_only(std::views::keys(unnamed), now);
+  for (auto& [name, broker] : unnamed) brokers.insert_or_assign(name, std::move(broker));
   std::erase_if(missed_, [&](const auto& missed) {
     return brokers.contains(missed.first) || now - missed.second.since > kMissedFor;
   });

@@ -18,6 +18,7 @@
 #include "net/alarm.h"
 #include "net/scope.h"
 #include "rocketmq/cluster.h"
+#include "rocketmq/unlisted_masters.h"
 #include "wire/bodies/route.h"
 
 namespace gantry::proxy {
@@ -70,7 +71,6 @@ class BrokerDirectory : public std::enable_shared_from_this<BrokerDirectory> {
   boost::asio::awaitable<void> look_up_masters();
   // Brokers whose master is known, and is not in what the name servers say now.
   Brokers masters_missing_in(const Brokers& named);
-  bool was_unnamed_for_long(std::string_view broker) const;
   // unnamed: brokers of before that answer.
   void take(Brokers brokers, Brokers unnamed);
   void end_round(bool answered);
@@ -79,9 +79,7 @@ class BrokerDirectory : public std::enable_shared_from_this<BrokerDirectory> {
   std::shared_ptr<rocketmq::Cluster> cluster_;
   Brokers brokers_;
   std::uint64_t version_ = 0;
-  static constexpr std::chrono::minutes kUnnamedFor{2};  // brokers register at least once a minute
-  std::map<std::string, std::chrono::steady_clock::time_point, std::less<>>
-      unnamed_;             // of these, those that the name servers did not name last, since when
+  rocketmq::UnlistedMasters unnamed_;
   bool inherited_ = false;  // they are of others' name servers
   static constexpr std::chrono::minutes kMissedFor{10};
   struct Missed {
