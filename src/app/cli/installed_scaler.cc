@@ -10,6 +10,7 @@
 #include "init/blocking.h"
 #include "net/address_list.h"
 #include "net/text_file.h"
+#include "scaler/silence.h"
 #include "source_kafka/trigger_options.h"
 #include "triggers/group_share.h"
 
@@ -33,7 +34,7 @@ doctor::ScalerProblem read_problem(const std::string& url) {
     for (const boost::json::value& line : items_in(object, "explanation")) {
       const std::string_view key = text_in(line, "key");
       const std::string_view text = text_in(line, "text");
-      if (text.starts_with("KEDA does not poll")) return {std::string(text), true};
+      if (text.starts_with(scaler::kNotPolledNotice)) return {std::string(text), true};
       if (key == "invalid" || key == "unknown" || key == "problem") problem.text = text;
     }
   }

@@ -128,8 +128,9 @@ Result<source_prometheus::Options> PrometheusRequests::for_query(const std::stri
   auto request = source_prometheus::parse_options(definition);
   if (!request) {
     for (triggers::OptionProblem& problem : request.error()) {
-      if (problem.key == "serverAddress") problem.key = "URL";
-      if (problem.message.ends_with("use authModes: basic"))
+      if (problem.key != "serverAddress") continue;
+      problem.key = "URL";
+      if (definition.metadata["serverAddress"].contains('@'))
         problem.message = "expected none with a user and password; use --prometheus-user";
     }
     return fail(Errc::invalid_argument, "--prometheus: {}", triggers::to_string(request.error()));

@@ -6,11 +6,11 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <cstdio>
 
-#include "controller/config/properties.h"
 #include "controller/elections/broker_settings.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/controller_client.h"
 #include "rocketmq/gather.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 
 namespace gantry::cli {
@@ -79,11 +79,12 @@ boost::asio::awaitable<Result<std::set<std::string>>> members_at_controllers(roc
   wire::Command request = wire::make_request(wire::request_code::kGetBrokerConfig);
   const auto response = co_await cluster.call_ok(master, std::move(request));
   if (!response) co_return std::unexpected(response.error());
-  controller::Properties settings = controller::parse_properties(response->body);
-  if (settings["enableControllerMode"] != "true") co_return addresses;
-  const auto client = rocketmq::ControllerClient::create(cluster.io(), {.endpoints = settings["controllerAddr"],
-                                                                        .credentials = cluster.config().credentials,
-                                                                        .tls = cluster.config().tls});
+  const wire::BrokerConfig settings(response->body);
+  if (!settings.uses_controller()) co_return addresses;
+  std::string endpoints(settings.value("controllerAddr"));
+  const auto client = rocketmq::ControllerClient::create(
+      cluster.io(),
+      {.endpoints = std::move(endpoints), .credentials = cluster.config().credentials, .tls = cluster.config().tls});
   if (!client) co_return std::unexpected(client.error());
   wire::BrokerNames names{broker};
   std::string any_leader;

@@ -10,6 +10,7 @@
 
 #include "base/json_members.h"
 #include "wire/acl.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 #include "wire/fastjson.h"
 
@@ -59,7 +60,7 @@ boost::asio::awaitable<Result<std::optional<ComparedUsers>>> read_compared_users
   namespace code = wire::request_code;
   std::optional<ComparedUsers> users;
   const auto config = co_await cluster.call_ok(address, wire::make_request(code::kGetBrokerConfig));
-  if (!config || !wire::acl_settings_of(config->body).stores_users) co_return users;
+  if (!config || !wire::BrokerConfig(config->body).stores_users()) co_return users;
   const auto listed = co_await read_acl_json(cluster, address, wire::make_request(code::kAuthListUser));
   if (!listed) co_return std::unexpected(listed.error());
   users.emplace();
@@ -76,7 +77,7 @@ boost::asio::awaitable<Result<std::optional<ComparedUsers>>> read_compared_users
     if (!read) co_return std::unexpected(read.error());
     compared.password = text_in(*read, "password");
   }
-  if (!wire::acl_settings_of(config->body).stores_policies) co_return users;
+  if (!wire::BrokerConfig(config->body).stores_policies()) co_return users;
   const auto acls = co_await read_acl_json(cluster, address, wire::make_request(code::kAuthListAcl));
   if (!acls) co_return std::unexpected(acls.error());
   add_policies(*acls, *users);
@@ -157,16 +158,17 @@ boost::asio::awaitable<void> check_acl(std::shared_ptr<rocketmq::Cluster> cluste
                                        std::string address, Findings& findings) {
   const auto config = co_await cluster->call_ok(address, wire::make_request(wire::request_code::kGetBrokerConfig));
   if (!config) co_return;
-  const wire::AclSettings acl = wire::acl_settings_of(config->body);
-  if (!acl.stores_users) co_return;
+  const wire::BrokerConfig acl(config->body);
+  if (!acl.stores_users()) co_return;
   std::string check = what + " access control";
-  if (acl.authenticates && (acl.authorizes || !acl.stores_policies)) {
-    findings.add(Findings::State::ok, std::move(check), acl.authorizes ? "checks users and policies" : "checks users");
+  if (acl.authenticates() && (acl.authorizes() || !acl.stores_policies())) {
+    findings.add(Findings::State::ok, std::move(check),
+                 acl.authorizes() ? "checks users and policies" : "checks users");
     co_return;
   }
   findings.add(Findings::State::warning, std::move(check),
-               acl.authenticates ? "stores policies, but does not check them: every user can use every topic"
-                                 : "stores users, but does not check them: anyone who reaches it can use every topic",
+               acl.authenticates() ? "stores policies, but does not check them: every user can use every topic"
+                                   : "stores users, but does not check them: anyone who reaches it can use every topic",
                "let clients reach it only through `gantry proxy --acl`, or set authenticationEnabled and "
                "authorizationEnabled on the broker");
 }

@@ -31,7 +31,7 @@ void advise_on_pop_mode(const pull_via_pop::BrokerFacts& broker, queueing::Decla
   using enum Findings::State;
   const std::string check = fmt::format("broker {} POP mode", broker.name);
   if (add_objection(check, pull_via_pop::check_broker(broker, order), findings)) return;
-  if (!broker.has_setting("popConsumerKVServiceEnable=true")) return findings.add(ok, check, "default");
+  if (!broker.config().has_rocksdb_pop()) return findings.add(ok, check, "default");
   findings.add(warning, check, "RocksDB: every pull in the group's name moves the position of its POPs",
                "stop all unconverted consumers before the first converted one starts; it may wait up to 30 s");
 }
@@ -48,15 +48,14 @@ void advise_on_pop_modes(const pull_via_pop::BrokerFacts& broker, queueing::Decl
   using enum Findings::State;
   advise_on_pop_mode(broker, order, findings);
   const std::string check = fmt::format("broker {} offset resets", broker.name);
-  const bool is_apache = broker.has_setting("brokerPermission=");
-  if (is_apache && !broker.has_setting("useServerSideResetOffset=true")) {
+  if (broker.config().is_apache() && !broker.config().resets_offsets()) {
     findings.add(warning, check,
                  "left to the clients: the proxy applies them after 6 s, if the consumer is still connected",
                  "set useServerSideResetOffset=true");
   } else {
     findings.add(ok, check, "applied by the broker");
   }
-  if (broker.has_slaves && !broker.has_setting("enableControllerMode=true")) {
+  if (broker.has_slaves && !broker.config().uses_controller()) {
     findings.add(warning, fmt::format("broker {} slaves", broker.name),
                  "a converted group stops while the master is down, because POP cannot read from a slave",
                  "use a controller to elect a new master");

@@ -47,8 +47,7 @@ boost::asio::awaitable<Result<pull_via_pop::BrokerFacts>> broker_facts(rocketmq:
   wire::Command request = wire::make_request(wire::request_code::kGetBrokerConfig);
   const auto response = co_await cluster.call_ok(address, std::move(request));
   if (!response) co_return std::unexpected(response.error());
-  pull_via_pop::BrokerFacts facts{std::move(name), response->version, response->body, has_slaves};
-  co_return facts;
+  co_return pull_via_pop::BrokerFacts::of(std::move(name), *response, has_slaves);
 }
 
 rocketmq::ReportQuery query_for_members(const std::string& address, const std::string& group,

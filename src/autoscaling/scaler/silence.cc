@@ -54,12 +54,7 @@ TriggerRecord unpolled_record(const NamingObject& object) {
   TriggerRecord record;
   record.namespace_ = object.namespace_name;
   record.name = object.name;
-  if (!object.paused) {
-    record.notice =
-        "KEDA does not poll this object. Check scalerAddress, the certificates and the network policy; KEDA's operator "
-        "logs the cause. If a scaler's node was lost, KEDA still waits for it: restart KEDA's operator, and set the "
-        "chart value nodeLocal";
-  }
+  if (!object.paused) record.notice = kNotPolledNotice;
   return record;
 }
 

@@ -26,6 +26,11 @@ class SilenceTracker {
   std::map<std::pair<std::string, std::string>, Tracked> tracked_;
 };
 
+inline constexpr std::string_view kNotPolledNotice =
+    "KEDA does not poll this object. Check scalerAddress, the certificates and the network policy; KEDA's operator "
+    "logs the cause. If a scaler's node was lost, KEDA still waits for it: restart KEDA's operator, and set the "
+    "chart value nodeLocal";
+
 // A stand-in for an object that has no polled trigger. Its id is empty.
 TriggerRecord unpolled_record(const NamingObject& object);
 

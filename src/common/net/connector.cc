@@ -91,7 +91,7 @@ void Connector::note_failure(std::string reason, bool is_own_shortage) {
 
 void Connector::try_next() {
   if (next_ == addresses_.size()) {
-    return finish(fail(own_shortage_ ? Errc::resource_exhausted : Errc::unavailable, "cannot connect to {}: {}",
+    return finish(fail(own_shortage_ ? Errc::resource_exhausted : Errc::unavailable, "{} {}: {}", kCannotConnect,
                        to_string(to_), last_error_));
   }
   const tcp::endpoint address = addresses_[next_++];

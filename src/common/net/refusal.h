@@ -1,5 +1,6 @@
-// Tells a refused connection from the other failures to connect, which all have the code `unavailable`. A refusal
-// proves that the host is up, and that nothing accepts connections on the port.
+// Tells the failures to connect apart, although they share their codes. Their phrases are constants, because errors keep
+// only their code and text on the way up. A refusal proves that the host is up, and that nothing accepts connections on
+// the port.
 #pragma once
 
 #include <string_view>
@@ -10,6 +11,13 @@ namespace gantry::net {
 
 // Connector gives this reason whatever the system's own text is.
 inline constexpr std::string_view kConnectionRefused = "Connection refused";
+
+// These begin the messages of the two failures before a connection exists.
+inline constexpr std::string_view kCannotResolve = "cannot resolve", kCannotConnect = "cannot connect to";
+
+inline bool is_unreachable(const Error& error) {
+  return error.message.contains(kCannotResolve) || error.message.contains(kCannotConnect);
+}
 
 inline bool is_refusal(const Error& error) {
   return error.code == Errc::unavailable && error.message.contains(kConnectionRefused);

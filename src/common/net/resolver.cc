@@ -16,6 +16,7 @@
 
 #include "net/endpoint.h"
 #include "net/log_limit.h"
+#include "net/refusal.h"
 
 namespace gantry::net {
 
@@ -37,9 +38,9 @@ Result<Addresses> call_getaddrinfo(const std::string& host) {
     const std::string reason =
         is_shortage || status == EAI_SYSTEM ? std::system_category().message(cause) : gai_strerror(status);
     if (is_shortage || status == EAI_MEMORY)
-      return fail(Errc::resource_exhausted, "cannot resolve {}: {}", host, reason);
+      return fail(Errc::resource_exhausted, "{} {}: {}", kCannotResolve, host, reason);
     const bool is_temporary = status == EAI_AGAIN || status == EAI_FAIL || status == EAI_SYSTEM;
-    return fail(is_temporary ? Errc::timeout : Errc::unavailable, "cannot resolve {}: {} (DNS)", host, reason);
+    return fail(is_temporary ? Errc::timeout : Errc::unavailable, "{} {}: {} (DNS)", kCannotResolve, host, reason);
   }
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(first, freeaddrinfo);
   Addresses addresses;
@@ -49,7 +50,7 @@ Result<Addresses> call_getaddrinfo(const std::string& host) {
     std::memcpy(endpoint.data(), entry->ai_addr, entry->ai_addrlen);
     addresses.push_back(unmapped(endpoint).address());
   }
-  if (addresses.empty()) return fail(Errc::unavailable, "cannot resolve {}: it has no IP address", host);
+  if (addresses.empty()) return fail(Errc::unavailable, "{} {}: it has no IP address", kCannotResolve, host);
   return addresses;
 }
 
@@ -158,7 +159,7 @@ class Resolver : public std::enable_shared_from_this<Resolver> {
       ++pool.threads;
     } catch (const std::system_error& error) {
       if (pool.threads == 0)
-        complete(host, fail(Errc::resource_exhausted, "cannot resolve {}: no thread: {}", host, error.what()));
+        complete(host, fail(Errc::resource_exhausted, "{} {}: no thread: {}", kCannotResolve, host, error.what()));
     }
     pthread_sigmask(SIG_SETMASK, &before, nullptr);
   }
@@ -256,7 +257,7 @@ Result<Addresses> Lookup::result() const {
     return last_known_;
   }
   if (result_) return *result_;
-  return fail(Errc::timeout, "cannot resolve {}: no response from DNS within {} ms", host_, timeout_.count());
+  return fail(Errc::timeout, "{} {}: no response from DNS within {} ms", kCannotResolve, host_, timeout_.count());
 }
 
 void Lookup::cancel() { finish(fail(Errc::cancelled, "the lookup of {} was cancelled", host_)); }

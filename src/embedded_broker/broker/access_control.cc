@@ -1,6 +1,7 @@
 #include "broker/access_control.h"
 
 #include "queueing/topic_names.h"
+#include "wire/acl.h"
 #include "wire/signature.h"
 
 namespace gantry::broker {
@@ -54,7 +55,8 @@ Result<void> AccessControl::check(const wire::Command& request) const {
 
   if (needed == Access::any || needed == Access::open) return {};
   if (needed == Access::admin) {
-    return fail(Errc::permission_denied, "user {} may not administer (request code {})", user.access_key, request.code);
+    return fail(Errc::permission_denied, "user {} {} (request code {})", user.access_key, wire::kMayNotAdminister,
+                request.code);
   }
   auto named = route->second->names(request);
   if (!named) return std::unexpected(named.error());

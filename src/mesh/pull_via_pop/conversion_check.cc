@@ -18,7 +18,6 @@ using queueing::DeclaredOrder;
 using queueing::Waiver;
 using ReportProperties = std::map<std::string, std::string>;
 
-constexpr char kRocksdbMode[] = "popConsumerKVServiceEnable=true";
 constexpr char kIsPullProperty[] = "gantryIsPull", kAssignsProperty[] = "gantryAssigns";
 constexpr char kAllocatesProperty[] = "gantryAllocates", kNameServerProperty[] = "gantryNameServer";
 
@@ -56,6 +55,12 @@ bool uses_as_retry_topic(const std::string& topic, const std::string& group, con
 
 }  // namespace
 
+BrokerFacts BrokerFacts::of(std::string name, const wire::Command& response, bool has_slaves) {
+  BrokerFacts facts{std::move(name), response.version, std::nullopt, has_slaves};
+  if (response.code == wire::response_code::kSuccess) facts.settings = response.body;
+  return facts;
+}
+
 TopicsByGroup topics_by_group(const wire::ConsumerOffsets& stored) {
   TopicsByGroup topics;
   for (const std::string& key : stored.offset_table | std::views::keys) {
@@ -88,10 +93,7 @@ ConsumerFacts ConsumerFacts::decode(const ReportProperties& properties) {
 
 // An orderly POP moves the offset only with the acknowledgement, which slaves copy.
 std::optional<Objection> check_failover(const BrokerFacts& broker, DeclaredOrder order) {
-  // The settings also show replicas that are down at the moment.
-  const bool has_replicas = broker.has_slaves || broker.has_setting("enableControllerMode=true") ||
-                            broker.has_setting("enableDLegerCommitLog=true") ||
-                            broker.has_setting("brokerRole=SYNC_MASTER");
+  const bool has_replicas = broker.has_slaves || broker.config().has_replicas();
   if (!has_replicas || order == DeclaredOrder::ordered) return std::nullopt;
   if (!broker.settings) {
     return Objection{"permission",
@@ -100,7 +102,7 @@ std::optional<Objection> check_failover(const BrokerFacts& broker, DeclaredOrder
                                  broker.name),
                      "grant the user Get on the cluster"};
   }
-  if (!broker.has_setting(kRocksdbMode)) return std::nullopt;
+  if (!broker.config().has_rocksdb_pop()) return std::nullopt;
   return Objection{"rocksdb_replicas",
                    fmt::format("broker {} has replicas and is in RocksDB POP mode, where a failover can lose the "
                                "messages in progress",
@@ -121,12 +123,12 @@ std::optional<Objection> check_broker(const BrokerFacts& broker, DeclaredOrder o
                     broker.name),
         "upgrade to RocketMQ 5.1 or later"};
   }
-  if (broker.has_setting("timerWheelEnable=false")) {
+  if (broker.config().lacks_timer_wheel()) {
     return Objection{"timer_wheel", fmt::format("broker {} has timerWheelEnable=false, and rejects POP", broker.name),
                      "set timerWheelEnable=true"};
   }
   if (auto objection = check_failover(broker, order)) return objection;
-  if (!broker.has_setting(kRocksdbMode) || broker.version < wire::kVersion5_3_2 || broker.version > kVersion5_3_3)
+  if (!broker.config().has_rocksdb_pop() || broker.version < wire::kVersion5_3_2 || broker.version > kVersion5_3_3)
     return std::nullopt;
   return Objection{"rocksdb_version",
                    fmt::format("broker {} is in the RocksDB POP mode of RocketMQ 5.3.2 or 5.3.3, where an orderly POP "
@@ -138,7 +140,7 @@ std::optional<Objection> check_broker(const BrokerFacts& broker, DeclaredOrder o
 std::optional<Objection> check_retry_topics(const BrokerFacts& broker, const std::string& group,
                                             const TopicsByGroup& topics) {
   const auto own = topics.find(group);
-  if (own == topics.end() || broker.has_setting("enableRetryTopicV2=true")) return std::nullopt;
+  if (own == topics.end() || broker.config().has_retry_topics_v2()) return std::nullopt;
   for (const std::string& topic : own->second) {
     const std::string name = wire::pop_retry_topic_v1(topic, group);
     for (const auto& [other, its_topics] : topics) {

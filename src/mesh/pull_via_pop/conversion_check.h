@@ -13,6 +13,8 @@
 #include "queueing/mode_record.h"
 #include "wire/bodies/consumer.h"
 #include "wire/bodies/consumer_offsets.h"
+#include "wire/broker_config.h"
+#include "wire/command.h"
 
 namespace gantry::pull_via_pop {
 
@@ -29,7 +31,9 @@ struct BrokerFacts {
   std::optional<std::string> settings{};  // The body of GET_BROKER_CONFIG. Empty if the broker denies that request.
   bool has_slaves = false;                // In its route.
 
-  bool has_setting(std::string_view assignment) const { return settings && settings->contains(assignment); }
+  // From the response to GET_BROKER_CONFIG, whatever its code.
+  static BrokerFacts of(std::string name, const wire::Command& response, bool has_slaves);
+  wire::BrokerConfig config() const { return wire::BrokerConfig(settings ? std::string_view(*settings) : ""); }
 };
 
 // The topics that each group of a broker is known to read. Retry topics are left out.

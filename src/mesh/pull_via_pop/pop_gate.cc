@@ -5,6 +5,7 @@
 
 #include "base/parse_number.h"
 #include "wire/bodies/stats.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 #include "wire/headers/admin.h"
 #include "wire/headers/offset.h"
@@ -150,13 +151,11 @@ Result<void> PopGate::on_response(const wire::Command& response, std::int64_t no
 void PopGate::on_config(const wire::Command& response) {
   // A broker stores acknowledgements as timer messages, and gives all batches for one POP the same ID. Its RocksDB timers
   // keep only one message for each ID.
-  allows_ack_batches_ = !is_denied(response) && response.version >= wire::kVersion5_2_0 &&
-                        !response.body.contains("timerRocksDBEnable=true");
+  const wire::BrokerConfig config(response.body);
+  allows_ack_batches_ = !is_denied(response) && response.version >= wire::kVersion5_2_0 && !config.has_rocksdb_timers();
   if (is_denied(response)) return use_mode(Mode::hidden, false);
-  for (const char* setting : {"enableControllerMode=true", "enableDLegerCommitLog=true", "brokerRole=SYNC_MASTER"})
-    has_replicas_ = has_replicas_ || response.body.contains(setting);
-  const bool is_apache = response.body.contains("brokerPermission=");
-  use_mode(response.body.contains("popConsumerKVServiceEnable=true") ? Mode::rocksdb : Mode::file, !is_apache);
+  has_replicas_ = has_replicas_ || config.has_replicas();
+  use_mode(config.has_rocksdb_pop() ? Mode::rocksdb : Mode::file, !config.is_apache());
 }
 
 void PopGate::use_mode(Mode mode, bool resets_by_itself) {

@@ -9,6 +9,7 @@
 
 #include "net/connector.h"
 #include "net/endpoint.h"
+#include "net/refusal.h"
 #include "remoting/connection.h"
 #include "remoting/hub.h"
 
@@ -48,7 +49,7 @@ class Client::Impl final : public Hub {
     auto to = net::parse_endpoint(address);
     if (!to) return std::unexpected(to.error());
     if (connections() >= limits().connections_max && !close_least_used()) {
-      return fail(Errc::resource_exhausted, "cannot connect to {}: all {} connections are in use", address,
+      return fail(Errc::resource_exhausted, "{} {}: all {} connections are in use", net::kCannotConnect, address,
                   connections());
     }
     auto connection = add(address, {});
@@ -86,7 +87,7 @@ class Client::Impl final : public Hub {
   std::string timeout_reason(const Connection& connection) const override {
     const auto connector = connectors_.find(connection.id());
     if (connector == connectors_.end() || !connector->second->is_resolving()) return Hub::timeout_reason(connection);
-    return fmt::format("cannot resolve {}: no response from DNS in time", connection.address());
+    return fmt::format("{} {}: no response from DNS in time", net::kCannotResolve, connection.address());
   }
 
  private:

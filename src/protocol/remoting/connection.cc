@@ -13,6 +13,7 @@
 #include "net/socket_options.h"
 #include "net/tls_record.h"
 #include "wire/codes.h"
+#include "wire/frame_errors.h"
 
 namespace gantry::remoting {
 
@@ -178,7 +179,7 @@ bool Connection::cut() {
       break;
     }
     if (!whole) {
-      shut(in_context("unreadable frame", whole.error()));
+      shut(in_context(wire::kUnreadableFrame, whole.error()));
       break;
     }
     whole_ = whole->value_or(0);
@@ -192,7 +193,7 @@ bool Connection::cut() {
     }
     auto command = wire::decode_frame(frame, limits.frame);
     if (!command) {
-      shut(in_context("unreadable frame", command.error()));
+      shut(in_context(wire::kUnreadableFrame, command.error()));
       break;
     }
     received_.consume(whole_);

@@ -2,6 +2,7 @@
 
 #include "net/refusal.h"
 #include "rocketmq/client_endpoint.h"
+#include "wire/frame_errors.h"
 
 namespace gantry::rocketmq {
 namespace {
@@ -14,10 +15,9 @@ Observed observed_in(const Error& error) {
   if (error.code == Errc::unimplemented) return Observed::unsupported;
   if (text.contains("TLS")) return text.contains("certificate") ? Observed::untrusted : Observed::no_tls;
   if (error.code == Errc::permission_denied || error.code == Errc::unauthenticated) return Observed::denied;
-  if (error.code == Errc::corrupt || text.contains("unreadable frame")) return Observed::other_protocol;
+  if (error.code == Errc::corrupt || wire::is_unreadable_frame(error)) return Observed::other_protocol;
   if (net::is_refusal(error)) return Observed::refused;
-  return text.contains("cannot connect") || text.contains("cannot resolve") ? Observed::unreachable
-                                                                            : Observed::no_response;
+  return net::is_unreachable(error) ? Observed::unreachable : Observed::no_response;
 }
 
 bool is_on_this_machine(std::string_view address) {

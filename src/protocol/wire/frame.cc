@@ -4,6 +4,7 @@
 
 #include "base/temporary.h"
 #include "wire/bytes.h"
+#include "wire/frame_errors.h"
 #include "wire/header_binary.h"
 #include "wire/header_json.h"
 
@@ -77,7 +78,7 @@ Result<std::optional<std::size_t>> frame_size(std::string_view bytes, const Fram
     for (const std::string_view method : {"GET ", "POST", "PUT ", "HEAD", "HTTP"}) {
       if (bytes.starts_with(method)) return fail(Errc::corrupt, "expected RocketMQ remoting, but received HTTP");
     }
-    return fail(Errc::resource_exhausted, "a frame of {} bytes is over the limit of {}", length,
+    return fail(Errc::resource_exhausted, "a frame of {} {} {}", length, kOverLimit,
                 limits.frame_bytes_max);
   }
   if (bytes.size() >= kHeadBytes) {
@@ -91,7 +92,7 @@ Result<std::optional<std::size_t>> frame_size(std::string_view bytes, const Fram
       return fail(Errc::corrupt, "a header of {} bytes is longer than its frame of {}", header_bytes, length);
     }
     if (header_bytes > limits.header_bytes_max) {
-      return fail(Errc::resource_exhausted, "a header of {} bytes is over the limit of {}", header_bytes,
+      return fail(Errc::resource_exhausted, "a header of {} {} {}", header_bytes, kOverLimit,
                   limits.header_bytes_max);
     }
   }

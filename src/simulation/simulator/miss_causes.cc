@@ -51,8 +51,16 @@ void MissCauses::add(const Step& step, double lag, double late_messages) {
   late_messages_ = late_messages;
 }
 
+MissCauses::Cause MissCauses::largest() const {
+  return static_cast<Cause>(std::ranges::max_element(late_by_cause_) - late_by_cause_.begin());
+}
+
+bool MissCauses::replicas_came_late() const {
+  return largest() == startup || largest() == warm_up || largest() == policy;
+}
+
 std::string MissCauses::main_cause() const {
-  switch (std::ranges::max_element(late_by_cause_) - late_by_cause_.begin()) {
+  switch (largest()) {
     case incident:
       return workload_.incident.partition_blocked ? "a partition is blocked, so more replicas do not help"
                                                   : "the backlog builds up while messages are slow";

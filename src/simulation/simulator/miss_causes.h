@@ -26,6 +26,7 @@ class MissCauses {
 
   // A sentence on the cause of most late messages, with what to change.
   std::string main_cause() const;
+  bool replicas_came_late() const;  // Whether that is the main cause.
 
  private:
   enum Cause : std::size_t {
@@ -44,6 +45,7 @@ class MissCauses {
   double busiest_share(std::int32_t replicas) const;
   bool is_near_largest_size(std::int32_t replicas) const;
   Cause cause_of(const Step& step) const;
+  Cause largest() const;
 
   Workload workload_;
   std::int32_t max_replicas_;

@@ -30,6 +30,7 @@ struct Outcome {
   std::optional<double> target_ms;
   std::optional<double> late_share;  // of all messages, from 0 to 1; needs a target
   std::string miss_cause;            // empty if no message was late
+  bool replicas_came_late = false;   // That is the cause.
   bool complete = true;              // false if a cutoff ended the run
   // For each sample, the highest values until the next one. Their lag is that of `peak_lag`, without the messages that
   // only wait for a commit. Empty if nothing is known between the samples.

@@ -115,6 +115,7 @@ class Simulation {
     if (options_.target_ms) outcome.late_share = late_share();
     causes_.add({}, topic_.lag(), topic_.late_messages());
     if (outcome.late_share > 0) outcome.miss_cause = causes_.main_cause();
+    outcome.replicas_came_late = causes_.replicas_came_late();
     return std::move(outcome);
   }
 

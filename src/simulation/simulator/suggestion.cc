@@ -91,7 +91,7 @@ class SettingsSearch {
 
   Result<Suggestion> unreachable(const Outcome& outcome) const {
     std::string cause = outcome.miss_cause;
-    if (cause.starts_with("the backlog builds up while") || cause.starts_with("the policy"))
+    if (outcome.replicas_came_late)
       cause = "the backlog builds up while the first replicas start; raise --initial-replicas or shorten the start-up";
     return fail(Errc::not_found,
                 "no settings meet a delay of {:g} s. With a constant {}, {:.3g} % of the messages are late and wait up "

@@ -13,6 +13,7 @@
 #include "cli/whole_sets.h"
 #include "queueing/lite_topics.h"
 #include "rocketmq/admin.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 #include "wire/headers/admin.h"
 
@@ -80,7 +81,7 @@ asio::awaitable<void> warn_without_light_queues(const TopicOptions& options, Clu
   for (const auto& [name, address] : *masters) {
     if (!options.brokers.empty() && std::ranges::count(options.brokers, name) == 0) continue;
     const auto config = co_await cluster->call_ok(address, wire::make_request(wire::request_code::kGetBrokerConfig));
-    if (config && (config->body.contains("enableLmq=false") || config->body.contains("enableMultiDispatch=false")))
+    if (config && wire::BrokerConfig(config->body).lacks_light_queues())
       fmt::print(stderr, "warning: broker {} delivers no lite messages until it has enableLmq=true and enableMultiDispatch=true\n", name);
   }
 }

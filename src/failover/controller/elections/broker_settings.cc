@@ -7,26 +7,13 @@
 #include "base/parse_number.h"
 #include "base/split.h"
 #include "controller/elections/recommended_broker.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 #include "wire/command.h"
 
 namespace gantry::controller {
 
 namespace {
-
-// A broker lists some 600 settings, each as a line NAME=VALUE without escapes. Parsing them all would be most of the
-// work of a failover.
-std::string_view listed_value(std::string_view list, std::string_view name) {
-  const std::string line_start = fmt::format("\n{}=", name);
-  if (list.starts_with(std::string_view(line_start).substr(1))) {
-    list.remove_prefix(line_start.size() - 1);
-  } else if (const std::size_t at = list.find(line_start); at != std::string_view::npos) {
-    list.remove_prefix(at + line_start.size());
-  } else {
-    return {};
-  }
-  return list.substr(0, list.find_first_of("\r\n"));
-}
 
 BrokerSettings settings_from(const std::function<std::string_view(std::string_view name)>& value_of) {
   BrokerSettings settings;
@@ -79,7 +66,8 @@ const BrokerSettings& recommended_settings() {
 BrokerProfile broker_profile_of(const wire::Command& response) {
   BrokerProfile profile{.version = response.version};
   if (response.code == wire::response_code::kSuccess)
-    profile.settings = settings_from([&](std::string_view name) { return listed_value(response.body, name); });
+    profile.settings =
+        settings_from([&](std::string_view name) { return wire::BrokerConfig(response.body).value(name); });
   return profile;
 }
 

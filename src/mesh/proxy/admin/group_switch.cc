@@ -17,6 +17,7 @@
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
 #include "rocketmq/ordered_ceiling.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 #include "wire/headers/group.h"
 #include "wire/headers/offset.h"
@@ -117,8 +118,7 @@ class GroupSwitch {
   Async<void> check_broker(std::string name, std::string address) {
     const auto config = co_await cluster_->call(address, wire::make_request(wire::request_code::kGetBrokerConfig));
     if (!config) co_return std::unexpected(config.error());
-    pull_via_pop::BrokerFacts broker{name, config->version, std::nullopt, replicated_.contains(name)};
-    if (config->code == wire::response_code::kSuccess) broker.settings = config->body;
+    const auto broker = pull_via_pop::BrokerFacts::of(name, *config, replicated_.contains(name));
     if (const auto objection = pull_via_pop::check_broker(broker, terms_.order))
       co_return std::unexpected(refusal(*objection));
 
@@ -160,7 +160,7 @@ class GroupSwitch {
       if (!config && config.error().code == Errc::unimplemented) continue;
       if (!config)
         co_return fail(config.error().code, "cannot read the POP mode of broker {}: {}", name, config.error().message);
-      if (config->body.contains("popConsumerKVServiceEnable=true")) {
+      if (wire::BrokerConfig(config->body).has_rocksdb_pop()) {
         co_return fail(Errc::invalid_argument,
                        "broker {} has popConsumerKVServiceEnable=true, where a switch under running consumers can lose "
                        "messages; stop the consumers, and run the command again",

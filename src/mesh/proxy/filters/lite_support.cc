@@ -10,6 +10,7 @@
 #include "proxy/filters/registry.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/upstream/upstream_session.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 #include "wire/lite.h"
 #include "wire/message.h"
@@ -26,8 +27,7 @@ struct LiteSupport {
   void use(const wire::Command& settings) {
     constexpr std::chrono::seconds kLifetime{60}, kShortLifetime{1};
     const bool is_read = settings.code == wire::response_code::kSuccess;
-    if (is_read)
-      is_lacking = settings.body.contains("enableLmq=false") || settings.body.contains("enableMultiDispatch=false");
+    if (is_read) is_lacking = wire::BrokerConfig(settings.body).lacks_light_queues();
     const bool is_settled = !is_lacking && (is_read || settings.code == wire::response_code::kNoPermission);
     expires_at = std::chrono::steady_clock::now() + (is_settled ? kLifetime : kShortLifetime);
     was_read = true;

@@ -14,6 +14,7 @@
 #include "proxy/upstream/upstream_session.h"
 #include "wire/bodies/kv_table.h"
 #include "wire/codes.h"
+#include "wire/frame_errors.h"
 #include "wire/message.h"
 
 namespace gantry::proxy {
@@ -29,9 +30,6 @@ bool is_wanted_record(std::string_view body, std::int64_t offset, std::string_vi
   return topic.empty() || message->topic == topic || message->property(wire::property::kRealTopic) == topic ||
          message->property(wire::property::kRetryTopic) == topic;
 }
-
-// Such a size can exceed the frame limit. The transport reports that only in the text of a timeout.
-bool is_oversized_response(const Error& error) { return error.message.contains("bytes is over the limit of"); }
 
 constexpr std::string_view kLookupAdvice =
     "look it up by its unique ID, or give each broker a port (gantry proxy --broker-ports FROM-TO)";
@@ -60,7 +58,8 @@ class MessageLookup {
   [[nodiscard]] bool add(const std::string& broker, Result<wire::Command> response) {
     namespace codes = wire::response_code;
     if (!response) {
-      if (!is_oversized_response(response.error())) error_ = in_context("broker " + broker, response.error());
+      // The size that a broker reads at another broker's offset can exceed the frame limit.
+      if (!wire::is_oversized_frame(response.error())) error_ = in_context("broker " + broker, response.error());
     } else if (response->code == codes::kSuccess && is_wanted_record(response->body, offset_, request_.topic())) {
       holders_.push_back(broker);
       found_ = std::move(*response);

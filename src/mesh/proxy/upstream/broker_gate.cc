@@ -8,6 +8,7 @@
 
 #include "rocketmq/wakeup.h"
 #include "wire/acl.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -32,8 +33,8 @@ Result<bool> has_unchecked_users(const Result<wire::Command>& response) {
   namespace codes = wire::response_code;
   if (!response) return std::unexpected(response.error());
   if (response->code == codes::kSuccess) {
-    const wire::AclSettings settings = wire::acl_settings_of(response->body);
-    return settings.stores_users && !settings.authenticates;
+    const wire::BrokerConfig settings(response->body);
+    return settings.stores_users() && !settings.authenticates();
   }
   // ACL 1.0 denies a request with SYSTEM_ERROR.
   const bool has_failed = response->code == codes::kSystemError && !response->remark.contains("AclException");

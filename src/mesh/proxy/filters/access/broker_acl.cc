@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "wire/acl.h"
+#include "wire/broker_config.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -19,7 +20,7 @@ class AclQuery {
   };
 
   // A broker reports a missing store like any other failure, so its configuration has to confirm that.
-  boost::asio::awaitable<Result<Outcome>> list(std::int32_t code, bool wire::AclSettings::* has_store) {
+  boost::asio::awaitable<Result<Outcome>> list(std::int32_t code, bool (wire::BrokerConfig::*has_store)() const) {
     namespace rc = wire::response_code;
     auto listed = co_await call(code);
     if (!listed) co_return std::unexpected(listed.error());
@@ -31,7 +32,7 @@ class AclQuery {
     const auto config = co_await call(wire::request_code::kGetBrokerConfig);
     if (!config) co_return std::unexpected(config.error());
     if (config->code != rc::kSuccess) co_return outcome;  // ACL 1.0 rejects requests with SYSTEM_ERROR.
-    if (wire::acl_settings_of(config->body).*has_store) co_return fail(Errc::unavailable, "{}", outcome.refusal);
+    if ((wire::BrokerConfig(config->body).*has_store)()) co_return fail(Errc::unavailable, "{}", outcome.refusal);
     outcome.refusal.clear();
     co_return outcome;
   }
@@ -58,7 +59,7 @@ class AclQuery {
 
 // The user has proven who it is, and the broker applies policies itself. These are Apache's words and Gantry's.
 bool lacks_permission(std::string_view refusal) {
-  return refusal.contains("has no permission") || refusal.contains("may not administer");
+  return refusal.contains("has no permission") || refusal.contains(wire::kMayNotAdminister);
 }
 
 }  // namespace
@@ -69,7 +70,7 @@ boost::asio::awaitable<Result<BrokerAcl>> read_broker_acl(remoting::Client& clie
   BrokerAcl acl;
   for (const AclReader& reader : readers) {
     AclQuery query(client, address, reader);
-    auto users = co_await query.list(wire::request_code::kAuthListUser, &wire::AclSettings::stores_users);
+    auto users = co_await query.list(wire::request_code::kAuthListUser, &wire::BrokerConfig::stores_users);
     if (!users) co_return std::unexpected(users.error());
     if (!users->refusal.empty()) {
       if (!acl.hides_users && lacks_permission(users->refusal)) acl = BrokerAcl{reader, std::nullopt, true};
@@ -81,7 +82,7 @@ boost::asio::awaitable<Result<BrokerAcl>> read_broker_acl(remoting::Client& clie
     acl.users = std::move(users->list->body);
     acl.stores_policies = acl.has_policies = has_policies;
     if (has_policies) co_return acl;
-    auto policies = co_await query.list(wire::request_code::kAuthListAcl, &wire::AclSettings::stores_policies);
+    auto policies = co_await query.list(wire::request_code::kAuthListAcl, &wire::BrokerConfig::stores_policies);
     if (!policies) co_return std::unexpected(policies.error());
     if (!policies->refusal.empty()) co_return fail(Errc::permission_denied, "{}", policies->refusal);
     acl.stores_policies = policies->list.has_value();

@@ -161,8 +161,7 @@ class FirstConversion {
     for (std::size_t i = 0; i < settings.size(); ++i) {
       if (pull_via_pop::is_unavailable(settings[i])) continue;
       const std::string& name = *std::next(brokers_.begin(), static_cast<std::ptrdiff_t>(i));
-      pull_via_pop::BrokerFacts broker{name, settings[i].version, std::nullopt, environment_.clusters.has_slaves(name)};
-      if (settings[i].code == wire::response_code::kSuccess) broker.settings = settings[i].body;
+      const auto broker = pull_via_pop::BrokerFacts::of(name, settings[i], environment_.clusters.has_slaves(name));
       if (Verdict objection = pull_via_pop::check_broker(broker, order)) co_return objection;
       const auto stored = wire::decode_body<wire::ConsumerOffsets>(offsets[i].body);
       if (!stored) continue;
