@@ -5,7 +5,9 @@ namespace gantry::rpc {
 LargeMessages::Claim::~Claim() {
   if (is_granted_) {
     room_.used_ -= bytes_;
-    if ((room_.used_by_connection_.at(connection_) -= bytes_) == 0) room_.used_by_connection_.erase(connection_);
+    std::size_t& own = room_.used_by_connection_.at(connection_);
+    own -= bytes_;
+    if (own == 0) room_.used_by_connection_.erase(connection_);
   } else {
     room_.waiting_.remove(this);
   }
