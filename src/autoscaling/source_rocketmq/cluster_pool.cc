@@ -10,7 +10,7 @@
 namespace gantry::source_rocketmq {
 namespace {
 
-constexpr std::size_t kUserBytesMax = 1 << 20;  // With TLS and many brokers. Most users need a tenth of it.
+constexpr std::size_t kUserBytesMax = 1 << 20;  // With TLS and many brokers. With one and no TLS, it is 33 KiB.
 
 void disconnect(const PooledCluster& pooled) {
   pooled.lag->stop();

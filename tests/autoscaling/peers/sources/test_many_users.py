@@ -11,13 +11,19 @@ from support import ports
 from support.scaler_calls import Scaler
 from support.usage import peak_memory_bytes
 
+USERS_MAX = 2_000
+
 
 def lag_of_user(scaler, address, number):
     trigger = {"nameServers": address, "topic": "orders", "consumerGroup": "billing", "secretKeyFromEnv": "secret"}
     return scaler.value(f"app-{number}", trigger | {"accessKeyFromEnv": f"key-{number}"})
 
 
-@pytest.mark.parametrize(("limit_mib", "at_least"), [(128, 600), (1, 1)])
+def anonymous_memory_mib(pid):
+    return int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) / 1024
+
+
+@pytest.mark.parametrize(("limit_mib", "at_least"), [(256, USERS_MAX), (64, 600), (1, 1)])
 def test_rocketmq_users_follow_the_memory_limit(
     spawn_gantry, gantry, eventually, monkeypatch, tmp_path, limit_mib, at_least
 ):
@@ -29,9 +35,9 @@ def test_rocketmq_users_follow_the_memory_limit(
     with Scaler() as scaler:
         served = next(number for number in itertools.count() if lag_of_user(scaler, address, number) != 3)
         assert served >= at_least
-        refusal = lag_of_user(scaler, address, served)
-        assert f"raise the scaler's GANTRY_MEMORY_LIMIT_MIB, which is {limit_mib} MiB" in refusal
-        assert served == 1 or peak_memory_bytes(scaler.process.pid) < limit_mib << 20
+        advice = f"raise the scaler's GANTRY_MEMORY_LIMIT_MIB, which is {limit_mib} MiB"
+        assert ("install a second scaler" if at_least == USERS_MAX else advice) in lag_of_user(scaler, address, served)
+        assert served == 1 or anonymous_memory_mib(scaler.process.pid) < 0.75 * limit_mib
         assert lag_of_user(scaler, address, 0) == 3
 
 
