@@ -1,10 +1,10 @@
 #include "source_rocketmq/trigger_value.h"
 
 #include <algorithm>
-#include <limits>
 #include <set>
 
 #include "backlog/consumer_reports.h"
+#include "base/saturating_sum.h"
 #include "base/words.h"
 #include "queueing/topic_names.h"
 #include "triggers/known_parts.h"
@@ -233,9 +233,7 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
 // What waits in a topic at least, when not all of it could be read: what is unknown counts as nothing here.
 std::int64_t surely_waiting(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading, Counted& before) {
   std::int64_t waiting = trigger.include_retry ? retries_of(trigger, reading, before) : 0;
-  const auto add = [&](std::int64_t more) {
-    if (__builtin_add_overflow(waiting, more, &waiting)) waiting = std::numeric_limits<std::int64_t>::max();
-  };
+  const auto add = [&](std::int64_t more) { waiting = saturating_sum(waiting, more); };
   if (trigger.include_delayed) {
     add(reading.delayed.value_or(0));
     if (trigger.include_retry) add(delayed_retries_of(reading, before));
@@ -379,7 +377,7 @@ scaling::TriggerReading trigger_value(const RocketmqTriggerMetadata& trigger,
     Counted before;
     for (const auto& reading : readings) {
       const std::int64_t more = reading ? surely_waiting(trigger, *reading, before) : 0;
-      if (__builtin_add_overflow(waiting, more, &waiting)) waiting = std::numeric_limits<std::int64_t>::max();
+      waiting = saturating_sum(waiting, more);
     }
     // consumers are needed whatever the rest is; that none are needed, only the whole can say
     if (waiting > trigger.activation_lag_threshold) result.active = true;

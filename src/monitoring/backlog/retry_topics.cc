@@ -1,19 +1,10 @@
 #include "backlog/retry_topics.h"
 
-#include <limits>
-
+#include "base/saturating_sum.h"
 #include "queueing/topic_names.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::lag {
-namespace {
-
-// A broker can claim any offset.
-void add_up_to_limit(std::int64_t& sum, std::int64_t part) {
-  if (__builtin_add_overflow(sum, part, &sum)) sum = std::numeric_limits<std::int64_t>::max();
-}
-
-}  // namespace
 
 RetryTopic classic_retry_topic(std::string_view group) { return {queueing::retry_topic(group)}; }
 
@@ -23,19 +14,18 @@ std::array<RetryTopic, 3> retry_topics(std::string_view topic, std::string_view 
 }
 
 std::optional<std::int64_t> pending_retries(const RetryTopic& topic, std::span<const RetryQueue> queues) {
-  const bool needs_commit = topic.kind == RetryTopic::Kind::pop_v1;
-  bool is_own = !needs_commit;
+  bool is_own = !topic.needs_commit();
   std::int64_t pending = 0;
   for (const RetryQueue& queue : queues) {
-    if (needs_commit && !queue.committed) continue;
+    if (topic.needs_commit() && !queue.committed) continue;
     is_own = true;
-    add_up_to_limit(pending, pending_in(queue.stored, queue.committed));
+    pending = saturating_sum(pending, pending_in(queue.stored, queue.committed));
   }
   return is_own ? std::optional(pending) : std::nullopt;
 }
 
 void add_retries(Retries& retries, const RetryTopic& topic, std::int64_t pending) {
-  add_up_to_limit(retries.messages, pending);
+  retries.messages = saturating_sum(retries.messages, pending);
   if (topic.is_of_pop()) {
     retries.pop = true;
   } else {

@@ -20,6 +20,7 @@ struct RetryTopic {
   std::string name;
   Kind kind = Kind::classic;
 
+  bool needs_commit() const { return kind == Kind::pop_v1; }  // To be the group's own.
   bool is_of_pop() const { return kind != Kind::classic; }
 };
 

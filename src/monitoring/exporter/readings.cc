@@ -66,6 +66,14 @@ std::optional<std::int64_t> count_of(std::expected<std::int64_t, Errc> pending) 
   return std::nullopt;
 }
 
+// It needs no offsets, so it also holds in a cycle in which their requests have failed.
+bool has_pop_retry_topic(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  return std::ranges::any_of(lag::retry_topics(topic, group), [&](const lag::RetryTopic& one) {
+    if (!one.is_of_pop() || !broker.topics.contains(one.name)) return false;
+    return !one.needs_commit() || (broker.committed && committed_of(broker, one.name, group) != nullptr);
+  });
+}
+
 Result<lag::Retries> retries_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
   lag::Retries retries;
   for (const lag::RetryTopic& one : lag::retry_topics(topic, group)) {
@@ -165,10 +173,9 @@ lag::FactsAtBroker facts_at(const BrokerFacts& broker, const std::string& topic,
     facts.members.emplace(known->listed);
     if (!known->clients) facts.members.emplace(fail(Errc::unavailable, "the request failed"));
   }
-  // The retries are reported for the whole group, so a pair takes only these two conclusions from them.
-  const Result<lag::Retries> retries = retries_at(broker, topic, group);
-  facts.profile.pop = lag::shows_pop(facts) || (retries && retries->pop);
-  if (!broker.is_slave) facts.inflow = stored.is_read_only ? lag::inflow_of(retries) : lag::Inflow::open;
+  facts.profile.pop = lag::shows_pop(facts) || has_pop_retry_topic(broker, topic, group);
+  if (!broker.is_slave)
+    facts.inflow = stored.is_read_only ? lag::inflow_of(retries_at(broker, topic, group)) : lag::Inflow::open;
   return facts;
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/saturating_sum.h"
+
 namespace gantry::lag {
 
 void DelayedMessages::told(const std::map<std::int32_t, DelayLevelFacts>& levels) {
@@ -18,7 +20,7 @@ void DelayedMessages::told(const std::map<std::int32_t, DelayLevelFacts>& levels
     if (begin < level.begin || begin > level.cursor() || level.cursor() > end) restart(level, begin);
     while (level.begin < begin) drop_front(level);
     level.end = end;
-    if (__builtin_add_overflow(waiting_, end - begin, &waiting_)) waiting_ = INT64_MAX;
+    waiting_ = saturating_sum(waiting_, end - begin);
   }
   if (!too_many()) return;
   for (auto& [number, level] : levels_) restart(level, level.begin);

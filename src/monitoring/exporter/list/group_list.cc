@@ -1,9 +1,10 @@
 #include "exporter/list/group_list.h"
 
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <tuple>
+
+#include "base/saturating_sum.h"
 
 namespace gantry::exporter {
 namespace {
@@ -12,11 +13,6 @@ namespace {
 constexpr double kCommitIntervalS = 5;
 constexpr std::int64_t kUsualWaitMaxMs = 6'000;  // With the time that a commit takes.
 constexpr std::int64_t kAbandonedAfterMs = std::chrono::milliseconds(std::chrono::days(1)).count();
-
-std::int64_t saturating_sum(std::int64_t first, std::int64_t second) {
-  std::int64_t sum = 0;
-  return __builtin_add_overflow(first, second, &sum) ? std::numeric_limits<std::int64_t>::max() : sum;
-}
 
 std::int64_t larger_of(std::int64_t first, std::int64_t second) { return std::max(first, second); }
 
