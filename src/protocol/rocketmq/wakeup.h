@@ -17,6 +17,7 @@ inline constexpr std::chrono::milliseconds kRetryDelay{1'000};
 class Wakeup {
  public:
   explicit Wakeup(boost::asio::io_context& io) : timer_(io) {}
+  explicit Wakeup(const boost::asio::any_io_executor& executor) : timer_(executor) {}
 
   void notify() {
     set_ = true;

@@ -2,6 +2,8 @@
 // Requests pass the filters in the order of filters/registry.cc. Responses and broker requests pass them in reverse.
 #pragma once
 
+#include <boost/asio/awaitable.hpp>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -54,6 +56,9 @@ class FilterContext {
   enum class Via { client, shared };
   void call(wire::Command request, std::optional<std::string> broker, OnResponse on_response,
             Via via = Via::client) const;
+  // The same for a coroutine. A response that takes longer than `timeout` counts as SYSTEM_ERROR.
+  boost::asio::awaitable<wire::Command> call(wire::Command request, std::string broker,
+                                             std::chrono::milliseconds timeout, Via via = Via::client) const;
 
  private:
   std::shared_ptr<FilterChain> chain_;

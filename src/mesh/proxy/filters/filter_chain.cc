@@ -1,10 +1,13 @@
 #include "proxy/filters/filter_chain.h"
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
 #include <ranges>
 
 #include "proxy/protocol/named_broker.h"
 #include "proxy/upstream/upstream_session.h"
+#include "rocketmq/wakeup.h"
+#include "wire/codes.h"
 
 namespace gantry::proxy {
 
@@ -71,6 +74,22 @@ void FilterContext::call(wire::Command request, std::optional<std::string> broke
   active.is_internal = true;
   active.is_shared = via == Via::shared;
   resume(std::move(active));
+}
+
+boost::asio::awaitable<wire::Command> FilterContext::call(wire::Command request, std::string broker,
+                                                          std::chrono::milliseconds timeout, Via via) const {
+  struct Pending {
+    rocketmq::Wakeup arrived;
+    wire::Command response = wire::make_response({}, wire::response_code::kSystemError, "no response in time");
+  };
+  const auto pending = std::make_shared<Pending>(rocketmq::Wakeup(co_await boost::asio::this_coro::executor));
+  auto store = [pending](wire::Command&& response) {
+    pending->response = std::move(response);
+    pending->arrived.notify();
+  };
+  call(std::move(request), std::move(broker), std::move(store), via);
+  co_await pending->arrived.wait(timeout);
+  co_return std::move(pending->response);
 }
 
 }  // namespace gantry::proxy

@@ -8,7 +8,6 @@
 
 #include "proxy/filters/registry.h"
 #include "proxy/upstream/upstream_session.h"
-#include "rocketmq/wakeup.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -23,7 +22,7 @@ namespace {
 class TopicDeleter {
  public:
   explicit TopicDeleter(const FilterEnvironment& environment)
-      : io_(environment.io), scope_(environment.scope), clusters_(environment.clusters) {}
+      : scope_(environment.scope), clusters_(environment.clusters) {}
 
   FilterStatus delete_from_broker(const FilterContext& context, ActiveRequest& request) {
     if (clusters_.on_demand() != nullptr) {  // The second step would fail.
@@ -101,21 +100,14 @@ class TopicDeleter {
                                         const FilterContext& context) {
     auto query = wire::make_request(code::kGetTopicStatsInfo);
     query.fields.add("topic", topic);
-    const auto result = std::make_shared<std::int32_t>(rc::kSystemError);
-    const auto responded = std::make_shared<rocketmq::Wakeup>(io_);
-    context.call(std::move(query), broker, [result, responded](wire::Command&& response) {
-      *result = response.code;
-      responded->notify();
-    });
-    co_await responded->wait(kDiscoveryTimeout);
-    if (*result == rc::kTopicNotExist || *result == rc::kSuccess) co_return *result == rc::kTopicNotExist;
+    const std::int32_t result = (co_await context.call(std::move(query), broker, kDiscoveryTimeout)).code;
+    if (result == rc::kTopicNotExist || result == rc::kSuccess) co_return result == rc::kTopicNotExist;
     const auto since = std::chrono::steady_clock::now() - kRecentFor;
     co_return std::ranges::any_of(recent_, [&](const Deletion& deletion) {
       return deletion.at >= since && deletion.topic == topic && deletion.broker == broker;
     });
   }
 
-  asio::io_context& io_;
   net::Scope& scope_;
   const Clusters& clusters_;
   std::deque<Deletion> recent_;

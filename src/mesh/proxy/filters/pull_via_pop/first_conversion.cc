@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <vector>
 
 #include "base/parse_number.h"
@@ -13,7 +12,7 @@
 #include "pull_via_pop/switch_status.h"
 #include "queueing/held_messages.h"
 #include "queueing/member_id.h"
-#include "rocketmq/wakeup.h"
+#include "rocketmq/gather.h"
 #include "wire/codes.h"
 #include "wire/headers/group.h"
 
@@ -64,26 +63,13 @@ class FirstConversion {
   static constexpr std::size_t kAskedMax = 4;  // Each request occupies a thread of the broker.
   static constexpr std::size_t kToldMax = 64;  // For each broker. The group had no active member a moment ago.
 
-  // A response that is late counts as SYSTEM_ERROR.
   Async<std::vector<wire::Command>> send_all(std::vector<Call> calls) {
-    struct Batch {
-      std::vector<wire::Command> responses;
-      std::size_t pending = 0;
-      rocketmq::Wakeup done;
-    };
-    const wire::Command late = wire::make_response({}, wire::response_code::kSystemError, "no response in time");
-    const auto batch = std::make_shared<Batch>(std::vector<wire::Command>(calls.size(), late), calls.size(),
-                                               rocketmq::Wakeup(environment_.io));
-    for (std::size_t i = 0; i < calls.size(); ++i) {
-      if (member_.signer) wire::sign(calls[i].request, *member_.signer);
-      auto store = [batch, i](wire::Command&& response) {
-        batch->responses[i] = std::move(response);
-        if (--batch->pending == 0) batch->done.notify();
-      };
-      context_.call(std::move(calls[i].request), calls[i].broker, std::move(store), FilterContext::Via::shared);
+    std::vector<Async<wire::Command>> responses;
+    for (auto& [broker, request] : calls) {
+      if (member_.signer) wire::sign(request, *member_.signer);
+      responses.push_back(context_.call(std::move(request), broker, kResponseTime, FilterContext::Via::shared));
     }
-    if (batch->pending > 0) co_await batch->done.wait(kResponseTime);
-    co_return batch->responses;
+    co_return co_await rocketmq::gather(environment_.io, std::move(responses));
   }
 
   // One call for each of `brokers_`, in their order.
