@@ -17,6 +17,7 @@
 #include "http/url.h"
 #include "net/destinations.h"
 #include "net/endpoint.h"
+#include "net/refusal.h"
 #include "net/resolver.h"
 #include "net/socket_options.h"
 
@@ -41,7 +42,7 @@ Error failed(const Url& url, std::string_view what, const error_code& error) {
   if (error == bhttp::error::partial_message)
     return {Errc::unavailable, fmt::format("{} cut the connection in the middle of its answer", where)};
   const bool no_http = error.category() == error_code(bhttp::error::bad_target).category();
-  return {no_http ? Errc::corrupt : Errc::unavailable, fmt::format("cannot {} {}: {}", what, where, error.message())};
+  return {no_http ? Errc::corrupt : Errc::unavailable, fmt::format("{} {}: {}", what, where, error.message())};
 }
 
 // What can be given up from outside while a coroutine waits for it.
@@ -94,11 +95,11 @@ asio::awaitable<Result<void>> open_wire(std::shared_ptr<Wire> wire, GetOptions& 
   stream.enable_cancellation();
   stream.tcp().expires_at(deadline);
   co_await stream.tcp().async_connect(addresses, asio::redirect_error(asio::use_awaitable, error));
-  if (error) co_return std::unexpected(failed(url, "connect to", error));
+  if (error) co_return std::unexpected(failed(url, net::kCannotConnect, error));
   net::set_options(stream.tcp().socket());  // a watch of hours has to notice that the other end is gone
   const std::string name = options.tls_server_name.empty() ? url.at.host : options.tls_server_name;
   error = co_await stream.connect_handshake(name);
-  if (error) co_return std::unexpected(failed(url, "make a TLS connection to", error));
+  if (error) co_return std::unexpected(failed(url, net::kCannotUseTls, error));
   co_return Result<void>{};
 }
 
@@ -128,7 +129,7 @@ asio::awaitable<Result<void>> ask(std::shared_ptr<Wire> wire, std::string url_te
     request.prepare_payload();
   }
   co_await bhttp::async_write(stream, request, asio::redirect_error(asio::use_awaitable, error));
-  if (error) co_return std::unexpected(failed(url, "write to", error));
+  if (error) co_return std::unexpected(failed(url, "cannot write to", error));
   co_return Result<void>{};
 }
 
@@ -145,7 +146,7 @@ asio::awaitable<Result<GetResult>> round_trip(std::shared_ptr<Wire> wire, std::s
   parser.header_limit(kResponseHeaderBytesMax);
   parser.body_limit(body_bytes_max);
   co_await bhttp::async_read(*wire->stream, buffer, parser, asio::redirect_error(asio::use_awaitable, error));
-  if (error) co_return std::unexpected(failed(wire->url, "read from", error));
+  if (error) co_return std::unexpected(failed(wire->url, "cannot read from", error));
 
   GetResult result;
   wire->keep_alive = wire->keep_alive && parser.keep_alive();
@@ -228,7 +229,7 @@ asio::awaitable<Result<int>> LineStream::open(std::string url, LineOptions optio
   parts->parser.body_limit(boost::none);
   co_await bhttp::async_read_header(*parts->wire->stream, parts->buffer, parts->parser,
                                     asio::redirect_error(asio::use_awaitable, error));
-  if (error) co_return std::unexpected(failed(parts->wire->url, "read from", error));
+  if (error) co_return std::unexpected(failed(parts->wire->url, "cannot read from", error));
   co_return static_cast<int>(parts->parser.get().result_int());
 }
 
@@ -262,7 +263,7 @@ asio::awaitable<Result<std::optional<std::string>>> LineStream::next() {
     co_await bhttp::async_read_some(*parts->wire->stream, parts->buffer, parts->parser,
                                     asio::redirect_error(asio::use_awaitable, error));
     if (error && error != bhttp::error::need_buffer) {
-      co_return std::unexpected(failed(parts->wire->url, "read from", error));
+      co_return std::unexpected(failed(parts->wire->url, "cannot read from", error));
     }
     parts->received.append(parts->piece, sizeof parts->piece - parts->parser.get().body().size);
   }

@@ -12,6 +12,8 @@
 #include <boost/asio/ssl/host_name_verification.hpp>
 #include <utility>
 
+#include "net/refusal.h"
+
 namespace gantry::net {
 
 namespace {
@@ -99,12 +101,12 @@ bool CertificateCheck::operator()(bool preverified, boost::asio::ssl::verify_con
 
 std::string CertificateCheck::failure(const boost::system::error_code& error, const std::string& advice) const {
   if (!refused_->empty())
-    return fmt::format("the TLS handshake failed: {}{}{}", *refused_, advice.empty() ? "" : ". ", advice);
+    return fmt::format("{}: {}{}{}", kHandshakeFailed, *refused_, advice.empty() ? "" : ". ", advice);
   if (error.category() == boost::asio::error::get_ssl_category() &&
       ERR_GET_REASON(static_cast<unsigned long>(error.value())) == SSL_R_WRONG_VERSION_NUMBER) {
-    return fmt::format("the TLS handshake failed: the other side speaks no TLS ({})", error.message());
+    return fmt::format("{}: the other side speaks no TLS ({})", kHandshakeFailed, error.message());
   }
-  return fmt::format("the TLS handshake failed: {}", error.message());
+  return fmt::format("{}: {}", kHandshakeFailed, error.message());
 }
 
 }  // namespace gantry::net

@@ -15,6 +15,14 @@ inline constexpr std::string_view kConnectionRefused = "Connection refused";
 // These begin the messages of the two failures before a connection exists.
 inline constexpr std::string_view kCannotResolve = "cannot resolve", kCannotConnect = "cannot connect to";
 
+// These begin the messages of a failed TLS handshake: that of CertificateCheck, and that of the HTTP client.
+inline constexpr std::string_view kHandshakeFailed = "the TLS handshake failed",
+                                  kCannotUseTls = "cannot make a TLS connection to";
+
+inline bool is_failed_handshake(const Error& error) {
+  return error.message.contains(kHandshakeFailed) || error.message.contains(kCannotUseTls);
+}
+
 inline bool is_unreachable(const Error& error) {
   return error.message.contains(kCannotResolve) || error.message.contains(kCannotConnect);
 }

@@ -7,13 +7,11 @@
 namespace gantry::rocketmq {
 namespace {
 
-enum class Observed { refused, unreachable, untrusted, no_tls, denied, unsupported, other_protocol, no_response };
+enum class Observed { refused, unreachable, failed_handshake, denied, unsupported, other_protocol, no_response };
 
-// The transports give one code to all failures of a connection, so the system's own words tell those apart.
 Observed observed_in(const Error& error) {
-  const std::string& text = error.message;
   if (error.code == Errc::unimplemented) return Observed::unsupported;
-  if (text.contains("TLS")) return text.contains("certificate") ? Observed::untrusted : Observed::no_tls;
+  if (net::is_failed_handshake(error)) return Observed::failed_handshake;
   if (error.code == Errc::permission_denied || error.code == Errc::unauthenticated) return Observed::denied;
   if (error.code == Errc::corrupt || wire::is_unreadable_frame(error)) return Observed::other_protocol;
   if (net::is_refusal(error)) return Observed::refused;
@@ -35,8 +33,7 @@ std::string connection_advice(const ExpectedServer& expected, std::string_view a
                            expected.start_command);
       return fmt::format("nothing listens there; {}", expected.where);
     case Observed::unreachable: return "is the address right, and is the port open from here?";
-    case Observed::untrusted: return "was its certificate signed by an authority that is trusted here?";
-    case Observed::no_tls: return "does it speak TLS on this port?";
+    case Observed::failed_handshake: return "does it speak TLS on this port, with a certificate that is trusted here?";
     case Observed::denied: return "it is running, but does not accept this user";
     case Observed::unsupported:
       return fmt::format("this is {}, not {}; {}", expected.others, expected.name, expected.where);

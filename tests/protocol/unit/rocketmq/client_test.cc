@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "rocketmq/admin.h"
+#include "net/certificate_check.h"
+#include "net/refusal.h"
 #include "rocketmq/connection_advice.h"
 #include "rocketmq/for_each.h"
 #include "rocketmq/gather.h"
@@ -54,6 +56,13 @@ TEST_F(ClientTest, GivenNoNameServerThenTheErrorSaysWhatToDo) {
   EXPECT_THAT(route.error().message, HasSubstr("gantry broker"));
   EXPECT_THAT(connection_advice(kNameServer, "namesrv:9876", route.error()), testing::Not(HasSubstr("gantry broker")));
   EXPECT_THAT(connection_advice(kNameServer, "[::1]:9876", route.error()), HasSubstr("gantry broker"));
+}
+
+TEST(ConnectionAdvice, OnlyAFailedHandshakeIsBlamedOnTls) {
+  const Error handshake{Errc::unavailable, net::CertificateCheck().failure(asio::error::eof)};
+  EXPECT_THAT(connection_advice(kNameServer, "ns:9876", handshake), HasSubstr("does it speak TLS"));
+  const Error unknown_name{Errc::unavailable, fmt::format("{} TLS-namesrv", net::kCannotResolve)};
+  EXPECT_THAT(connection_advice(kNameServer, "TLS-namesrv:9876", unknown_name), HasSubstr("is the address right"));
 }
 
 TEST_F(ClientTest, GivenAddressesThatCannotBeReadThenInvalidArgument) {
