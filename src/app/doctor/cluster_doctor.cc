@@ -131,7 +131,7 @@ asio::awaitable<std::vector<std::string>> check_failover(ClusterPtr cluster, std
                                                          Findings& findings) {
   auto answer = co_await cluster->call(address, wire::make_request(wire::request_code::kGetBrokerConfig));
   if (!answer || answer->code != wire::response_code::kSuccess) co_return std::vector<std::string>{};
-  const controller::Properties settings = controller::parse_properties(answer->body);
+  const wire::BrokerConfig settings(answer->body);
   rocketmq::AdminQueries admin(cluster);
   const auto info = co_await admin.runtime_info(address);
   if (info) advise_on_disk(what, settings, *info, findings);

@@ -8,29 +8,13 @@
 
 #include "base/parse_number.h"
 #include "base/split.h"
-#include "base/temporary.h"
 #include "controller/elections/broker_settings.h"
 
 namespace gantry::doctor {
 
-namespace {
-
-std::string_view value_of(const controller::Properties& settings, std::string_view name, std::string_view otherwise) {
-  const auto found = settings.find(name);
-  return found == settings.end() ? otherwise : std::string_view(found->second);
-}
-void value_of(Temporary<controller::Properties> auto&& settings, std::string_view name,
-              std::string_view otherwise) = delete;
-
-bool is_enabled(const controller::Properties& settings, std::string_view name) {
-  return controller::parse_boolean(value_of(settings, name, "false")).value_or(false);
-}
-
-}  // namespace
-
-std::vector<std::string> advise_on_broker(std::string_view what, const controller::Properties& settings,
+std::vector<std::string> advise_on_broker(std::string_view what, const wire::BrokerConfig& settings,
                                           std::int32_t version, Findings& findings) {
-  if (!is_enabled(settings, "enableControllerMode")) return {};
+  if (!settings.uses_controller()) return {};
   const std::string check = fmt::format("{} failover", what);
   const controller::BrokerSettings parsed = controller::broker_settings_of(settings);
   const auto risks = controller::durability_risks({version, parsed});
@@ -40,7 +24,7 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
                  "acknowledged messages survive the loss of the master; topics, groups and offsets of its last 13 s "
                  "may not");
   }
-  if (settings.contains("haSendHeartbeatInterval") && parsed.ha_heartbeat_ms > 1'000) {
+  if (settings.find("haSendHeartbeatInterval") && parsed.ha_heartbeat_ms > 1'000) {
     findings.add(Findings::State::warning, check,
                  fmt::format("haSendHeartbeatInterval={}: every change of master pauses sends for that many ms",
                              parsed.ha_heartbeat_ms),
@@ -51,12 +35,12 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
     findings.add(Findings::State::warning, check, "it is the master although it has asyncLearner=true",
                  "it was the first of its set to start; move mastership away with gantry controller drain");
   }
-  return split_non_empty(value_of(settings, "controllerAddr", ""), ";");
+  return split_non_empty(settings.value("controllerAddr"), ";");
 }
 
-void advise_on_disk(std::string_view what, const controller::Properties& settings,
+void advise_on_disk(std::string_view what, const wire::BrokerConfig& settings,
                     const std::map<std::string, std::string>& runtime_info, Findings& findings) {
-  if (!settings.contains("diskSpaceWarningLevelRatio")) return;  // Other brokers have other limits.
+  if (!settings.find("diskSpaceWarningLevelRatio")) return;  // Other brokers have other limits.
   std::optional<double> used_percent;
   for (const char* name : {"commitLogDiskRatio", "consumeQueueDiskRatio"}) {
     const auto found = runtime_info.find(name);
@@ -68,15 +52,15 @@ void advise_on_disk(std::string_view what, const controller::Properties& setting
   if (!used_percent) return;
   // DefaultMessageStore limits both settings to these ranges.
   const auto percent = [&](std::string_view name, int low, int high) {
-    return std::clamp(parse_number<int>(value_of(settings, name, "")).value_or(high), low, high);
+    return std::clamp(parse_number<int>(settings.value(name)).value_or(high), low, high);
   };
   const double full = percent("diskSpaceWarningLevelRatio", 35, 90);
   const double forced = percent("diskSpaceCleanForciblyRatio", 30, 85);
   const std::string check = fmt::format("{} disk", what);
   const std::string used = fmt::format("{:.0f}% used", *used_percent);
   if (*used_percent > full) {
-    const bool master = value_of(settings, "brokerRole", "") != "SLAVE";
-    const bool movable = master && is_enabled(settings, "enableControllerMode");
+    const bool master = settings.value("brokerRole") != "SLAVE";
+    const bool movable = master && settings.uses_controller();
     findings.add(master ? Findings::State::failed : Findings::State::warning, check,
                  fmt::format("{}: above {:.0f}%, {}", used, full,
                              master ? "the broker rejects every send" : "it would reject every send as the master"),
@@ -92,7 +76,8 @@ void advise_on_disk(std::string_view what, const controller::Properties& setting
 }
 
 void advise_on_controller(std::string_view what, const controller::Properties& settings, Findings& findings) {
-  if (is_enabled(settings, "enableElectUncleanMaster")) {
+  const auto unclean = settings.find("enableElectUncleanMaster");
+  if (unclean != settings.end() && controller::parse_boolean(unclean->second) == true) {
     findings.add(Findings::State::warning, std::string(what),
                  "enableElectUncleanMaster=true: a member that is not in sync may become master",
                  "what only the others have is lost then; set enableElectUncleanMaster=false");

@@ -2,37 +2,16 @@
 
 #include <fmt/format.h>
 
-#include <functional>
-
 #include "base/parse_number.h"
 #include "base/split.h"
+#include "controller/config/properties.h"
 #include "controller/elections/recommended_broker.h"
-#include "wire/broker_config.h"
 #include "wire/codes.h"
 #include "wire/command.h"
 
 namespace gantry::controller {
 
 namespace {
-
-BrokerSettings settings_from(const std::function<std::string_view(std::string_view name)>& value_of) {
-  BrokerSettings settings;
-  const auto number = [&](std::string_view name, std::int64_t otherwise) {
-    return parse_number<std::int64_t>(value_of(name)).value_or(otherwise);
-  };
-  settings.all_ack = parse_boolean(value_of("allAckInSyncStateSet")).value_or(settings.all_ack);
-  settings.min_in_sync = number("minInSyncReplicas", settings.min_in_sync);
-  settings.housekeeping_ms = number("haHousekeepingInterval", settings.housekeeping_ms);
-  settings.acts_as_master = value_of("brokerRole").ends_with("MASTER");
-  settings.name_servers = split_non_empty(value_of("namesrvAddr"), ";");
-  settings.broker_name = value_of("brokerName");
-  settings.cluster_name = value_of("brokerClusterName");
-  settings.async_learner = parse_boolean(value_of("asyncLearner")).value_or(false);
-  settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
-  settings.blocked = value_of("brokerRole") == "SLAVE" && number("brokerId", -1) == 0;
-  settings.timer_retries = parse_boolean(value_of("timerEnableRetryUntilSuccess"));
-  return settings;
-}
 
 DurabilityRisk version_risk(const BrokerProfile& broker) {
   DurabilityRisk risk{broker.version == 0 ? "the broker's version is unknown; from RocketMQ 5.4.0 on, a master"
@@ -51,23 +30,34 @@ DurabilityRisk version_risk(const BrokerProfile& broker) {
 
 }  // namespace
 
-BrokerSettings broker_settings_of(const Properties& properties) {
-  return settings_from([&](std::string_view name) {
-    const auto found = properties.find(name);
-    return found == properties.end() ? std::string_view() : std::string_view(found->second);
-  });
+BrokerSettings broker_settings_of(const wire::BrokerConfig& config) {
+  BrokerSettings settings;
+  const auto number = [&](std::string_view name, std::int64_t otherwise) {
+    return parse_number<std::int64_t>(config.value(name)).value_or(otherwise);
+  };
+  settings.all_ack = parse_boolean(config.value("allAckInSyncStateSet")).value_or(settings.all_ack);
+  settings.min_in_sync = number("minInSyncReplicas", settings.min_in_sync);
+  settings.housekeeping_ms = number("haHousekeepingInterval", settings.housekeeping_ms);
+  settings.acts_as_master = config.value("brokerRole").ends_with("MASTER");
+  settings.name_servers = split_non_empty(config.value("namesrvAddr"), ";");
+  settings.broker_name = config.value("brokerName");
+  settings.cluster_name = config.value("brokerClusterName");
+  settings.async_learner = parse_boolean(config.value("asyncLearner")).value_or(false);
+  settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
+  settings.blocked = config.value("brokerRole") == "SLAVE" && number("brokerId", -1) == 0;
+  settings.timer_retries = parse_boolean(config.value("timerEnableRetryUntilSuccess"));
+  return settings;
 }
 
 const BrokerSettings& recommended_settings() {
-  static const BrokerSettings kSettings = broker_settings_of(parse_properties(recommended_broker_conf()));
+  static const BrokerSettings kSettings = broker_settings_of(wire::BrokerConfig(recommended_broker_conf()));
   return kSettings;
 }
 
 BrokerProfile broker_profile_of(const wire::Command& response) {
   BrokerProfile profile{.version = response.version};
   if (response.code == wire::response_code::kSuccess)
-    profile.settings =
-        settings_from([&](std::string_view name) { return wire::BrokerConfig(response.body).value(name); });
+    profile.settings = broker_settings_of(wire::BrokerConfig(response.body));
   return profile;
 }
 

@@ -5,10 +5,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "controller/config/properties.h"
+#include "wire/broker_config.h"
 
 namespace gantry::wire {
 struct Command;
@@ -32,7 +33,7 @@ struct BrokerSettings {
   std::optional<bool> timer_retries{};  // timerEnableRetryUntilSuccess, which older versions lack.
   std::string cluster_name{};           // brokerClusterName
 };
-BrokerSettings broker_settings_of(const Properties& properties);
+BrokerSettings broker_settings_of(const wire::BrokerConfig& config);
 
 // What a response to GET_BROKER_CONFIG says about its broker.
 struct BrokerProfile {

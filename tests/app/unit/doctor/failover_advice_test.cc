@@ -1,5 +1,6 @@
 #include "doctor/failover_advice.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -17,6 +18,25 @@ using testing::IsEmpty;
 constexpr std::int32_t kV531 = 475, kV533 = 479, kV534 = 481, kV540 = 493, kV551 = 515;
 
 std::string told(const Findings& findings) { return boost::json::serialize(findings.list()); }
+
+// A broker's response to GET_BROKER_CONFIG.
+struct Listed {
+  explicit Listed(const controller::Properties& properties) {
+    for (const auto& [name, value] : properties) body += fmt::format("{}={}\n", name, value);
+  }
+  wire::BrokerConfig config() const { return wire::BrokerConfig(body); }
+  std::string body;
+};
+
+std::vector<std::string> advise_on_broker(std::string_view what, const controller::Properties& settings,
+                                          std::int32_t version, Findings& findings) {
+  return doctor::advise_on_broker(what, Listed(settings).config(), version, findings);
+}
+
+void advise_on_disk(std::string_view what, const controller::Properties& settings,
+                    const std::map<std::string, std::string>& runtime_info, Findings& findings) {
+  doctor::advise_on_disk(what, Listed(settings).config(), runtime_info, findings);
+}
 
 TEST(FailoverAdvice, GivenABrokerThatIsNotInControllerModeThenNothingIsSaid) {
   Findings findings;
