@@ -30,7 +30,6 @@ class PrometheusClient {
   // would go unnoticed. Errors: resource_exhausted if a smaller query may succeed.
   Result<void> read_range(const std::string& query, const source_prometheus::TimeRange& range, const Limits& limits,
                           const source_prometheus::SeriesSink& sink);
-  Result<survey::Matrix> read_matrix(const survey::Query& query);
 
   bool has_used_partial() const;
   std::vector<std::string> warnings() const;  // sentences on the responses so far

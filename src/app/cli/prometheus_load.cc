@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "base/list_text.h"
 #include "cli/prometheus_client.h"
+#include "cli/prometheus_matrix.h"
 #include "survey/reader.h"
 
 namespace gantry::cli {
@@ -29,7 +30,7 @@ Result<PrometheusGrid> read_prometheus_grid(const PrometheusOptions& options, co
   if (!client) return std::unexpected(client.error());
   PrometheusGrid grid{range->start_ms, {}};
   for (const std::string& query : queries) {
-    const auto matrix = (*client)->read_matrix({.text = query, .grid = *range, .accepts_partial = true});
+    const auto matrix = read_matrix(**client, {.text = query, .grid = *range, .accepts_partial = true});
     if (!matrix) return std::unexpected(matrix.error());
     auto& known = grid.values.emplace_back(range->points);
     for (const auto& [labels, values] : *matrix) {
@@ -46,7 +47,7 @@ Result<ExporterLoad> read_exporter_load(const PrometheusOptions& options, bool i
   if (!range) return std::unexpected(range.error());
   const auto client = PrometheusClient::open(options);
   if (!client) return std::unexpected(client.error());
-  const auto run = [&](const survey::Query& query) { return (*client)->read_matrix(query); };
+  const auto run = [&](const survey::Query& query) { return read_matrix(**client, query); };
   const auto clusters =
       survey::clusters_with_topics(run, *range, {options.selector, "", options.step.count() != 0}, is_kafka, topics);
   if (!clusters) return std::unexpected(clusters.error());

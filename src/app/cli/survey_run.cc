@@ -12,6 +12,7 @@
 #include "base/json_text.h"
 #include "base/words.h"
 #include "cli/prometheus_client.h"
+#include "cli/prometheus_matrix.h"
 #include "cli/survey_manifests.h"
 #include "net/output_file.h"
 #include "survey/applied.h"
@@ -87,7 +88,7 @@ class PrometheusSurvey {
 
   Result<survey::Matrix> query(const survey::Query& query) {
     query_slots_.acquire();
-    auto matrix = client_.read_matrix(query);
+    auto matrix = cli::read_matrix(client_, query);
     query_slots_.release();
     return matrix;
   }
