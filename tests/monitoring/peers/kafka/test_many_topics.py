@@ -2,9 +2,12 @@
 
 import contextlib
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from gantry_process import scrape
+from support.usage import peak_memory_bytes
 from test_list_of_kafka_groups import listed
 
 TOPICS, PARTITIONS = 12, 40
@@ -40,3 +43,34 @@ def test_every_age_is_right_and_the_connections_last(broker, gantry, name):
                 assert trigger.value("lag-seconds") == pytest.approx((number + rounds - offset) * 3600, abs=600)
             sockets.append(sockets_of(scaler.pid))
         assert sockets[-1] == sockets[1]
+
+
+@pytest.mark.long
+@pytest.mark.seconds(1200)
+def test_2000_delay_targets_of_48_partitions_fit_into_the_charts_memory(broker, gantry, name):
+    """The peak resident size is a stricter judge than a container's limit, which lets the kernel drop mapped files."""
+    topics = [f"{name}.orders.fulfilment.events-{number}" for number in range(100)]
+    groups = {f"{name}.fulfilment-service-{number}": topics[number % len(topics)] for number in range(2000)}
+    producer = broker.producer()
+    for topic in topics:
+        broker.create_topic(topic, 48)
+        broker.produce(topic, [20] * 48, producer)
+    for number, (group, topic) in enumerate(groups.items()):
+        broker.commit(group, topic, [number // len(topics)] * 48)
+
+    gantry.env["GANTRY_MEMORY_LIMIT_MIB"] = "256"
+    with gantry.scaler({}) as scaler, ThreadPoolExecutor(32) as pool:
+        triggers = [
+            scaler.trigger(broker.bootstrap, group, topic=topic, targetDelaySeconds="60")
+            for group, topic in groups.items()
+        ]
+        for _ in range(20):
+            next_poll = time.monotonic() + 15
+            values = list(pool.map(lambda trigger: trigger.value(), triggers))
+            time.sleep(max(0, next_poll - time.monotonic()))
+        assert [value for value in values if isinstance(value, str)] == []
+        waits = [key for key in scrape(scaler.metrics_port) if key[0] == "gantry_scaler_trigger_wait_seconds"]
+        assert len(waits) == len(groups)
+        peak_mib = peak_memory_bytes(scaler.pid) >> 20
+        print(f"peak: {peak_mib} MiB")
+        assert 0 < peak_mib < 256
