@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import grpc_load
+import remoting_load
 
 BINARY = sys.argv[1]
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("GANTRY_", "ROCKETMQ_"))}
@@ -56,15 +57,25 @@ def bench(directory: str, *arguments: str) -> None:
     subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, check=True, timeout=600)
 
 
+def tls_flags(directory: str) -> list[str]:
+    key, certificate = f"{directory}/key.pem", f"{directory}/certificate.pem"
+    request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost"]
+    subprocess.run([*request, "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    return ["--tls-key", key, "--tls-cert", certificate]
+
+
 def train_broker_and_proxy(directory: str) -> None:
     namesrv, broker, broker_grpc, proxy, proxy_grpc = free_addresses(5)
     listen = ["--namesrv-listen", namesrv, "--listen", broker, "--grpc-listen", broker_grpc]
+    proxy_listen = ["--listen", proxy, "--grpc-listen", proxy_grpc]
     with (
         server(broker_grpc, "broker", *listen, "--data", f"{directory}/broker", "--flush", "async"),
-        server(proxy_grpc, "proxy", "--namesrv", namesrv, "--listen", proxy, "--grpc-listen", proxy_grpc),
+        server(proxy_grpc, "proxy", "--namesrv", namesrv, *proxy_listen, *tls_flags(directory)),
     ):
         cases = ["--case", "send,batch,pull,pop", "--in-flight", "1,64", "--size", "1024"]
         bench(directory, "broker", "--target", f"proxy={namesrv}/{proxy}", *cases)
+        remoting_load.run(port_of(proxy), 1, 5_000)
+        remoting_load.run(port_of(proxy), 16, 3_000)
         for tls, in_flight, rounds in (True, 1, 3_000), (True, 16, 1_500), (False, 16, 500):
             grpc_load.run(port_of(proxy_grpc), tls, in_flight, rounds)
         grpc_load.run(port_of(broker_grpc), True, 16, 300)
