@@ -28,27 +28,27 @@ struct Listed {
   std::string body;
 };
 
-std::vector<std::string> advise_on_broker(std::string_view what, const controller::Properties& settings,
+std::vector<std::string> broker_advice(std::string_view what, const controller::Properties& settings,
                                           std::int32_t version, Findings& findings) {
-  return doctor::advise_on_broker(what, Listed(settings).config(), version, findings);
+  return advise_on_broker(what, Listed(settings).config(), version, findings);
 }
 
-void advise_on_disk(std::string_view what, const controller::Properties& settings,
+void disk_advice(std::string_view what, const controller::Properties& settings,
                     const std::map<std::string, std::string>& runtime_info, Findings& findings) {
-  doctor::advise_on_disk(what, Listed(settings).config(), runtime_info, findings);
+  advise_on_disk(what, Listed(settings).config(), runtime_info, findings);
 }
 
 TEST(FailoverAdvice, GivenABrokerThatIsNotInControllerModeThenNothingIsSaid) {
   Findings findings;
-  EXPECT_THAT(advise_on_broker("b", {{"enableControllerMode", "false"}, {"controllerAddr", "c:1"}}, kV533, findings),
+  EXPECT_THAT(broker_advice("b", {{"enableControllerMode", "false"}, {"controllerAddr", "c:1"}}, kV533, findings),
               IsEmpty());
-  EXPECT_THAT(advise_on_broker("b", {}, kV533, findings), IsEmpty());
+  EXPECT_THAT(broker_advice("b", {}, kV533, findings), IsEmpty());
   EXPECT_TRUE(findings.list().empty());
 }
 
 TEST(FailoverAdvice, GivenTheDefaultsThenEachThatLosesMessagesIsWarnedOfWithWhatToSet) {
   Findings findings;
-  const auto controllers = advise_on_broker(
+  const auto controllers = broker_advice(
       "broker a", {{"enableControllerMode", "true"}, {"minInSyncReplicas", "1"}, {"controllerAddr", "c:1;d:2;"}},
       kV531, findings);
   EXPECT_THAT(controllers, ElementsAre("c:1", "d:2"));
@@ -60,7 +60,7 @@ TEST(FailoverAdvice, GivenTheDefaultsThenEachThatLosesMessagesIsWarnedOfWithWhat
 
 TEST(FailoverAdvice, GivenSafeSettingsThenSo) {
   Findings findings;
-  advise_on_broker("broker a",
+  broker_advice("broker a",
                    {{"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}},
                    kV531, findings);
   ASSERT_EQ(findings.list().size(), 1u);
@@ -72,7 +72,7 @@ TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore532) {
       {"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}};
   const auto advice = [&](std::int32_t version) {
     Findings findings;
-    advise_on_broker("b", safe, version, findings);
+    broker_advice("b", safe, version, findings);
     return told(findings);
   };
   EXPECT_THAT(advice(kV531), HasSubstr("messages survive"));
@@ -96,13 +96,13 @@ TEST(FailoverAdvice, EveryRecommendedSettingIsAdvisedUnlessItIsSet) {
                                         {"haHousekeepingInterval", "20000"},
                                         {"timerEnableRetryUntilSuccess", "false"}};
   Findings as_recommended;
-  advise_on_broker("b", recommended, kV551, as_recommended);
+  broker_advice("b", recommended, kV551, as_recommended);
   for (const auto& [name, value] : recommended) {
     if (name == "enableControllerMode") continue;
     controller::Properties settings = recommended;
     settings[name] = defaults.at(name);
     Findings findings;
-    advise_on_broker("b", settings, kV551, findings);
+    broker_advice("b", settings, kV551, findings);
     EXPECT_THAT(told(findings), HasSubstr(fmt::format("set {}={}", name, value)));
     EXPECT_THAT(told(as_recommended), testing::Not(HasSubstr("set " + name)));
   }
@@ -117,12 +117,12 @@ TEST(FailoverAdvice, OnlyAMastersFullDiskFails) {
                {"SYNC_MASTER", "90", "0.5", "-1.0", "ok"}};
   for (const auto& one : cases) {
     Findings findings;
-    advise_on_disk("b", {{"brokerRole", one.role}, {"diskSpaceWarningLevelRatio", one.limit}},
+    disk_advice("b", {{"brokerRole", one.role}, {"diskSpaceWarningLevelRatio", one.limit}},
                    {{"commitLogDiskRatio", one.commit_log}, {"consumeQueueDiskRatio", one.queues}}, findings);
     EXPECT_EQ(findings.list().at(0).at("state"), one.state) << told(findings);
   }
   Findings unknown;
-  advise_on_disk("b", {{"diskSpaceWarningLevelRatio", "90"}}, {{"commitLogDiskRatio", "-1.0"}}, unknown);
+  disk_advice("b", {{"diskSpaceWarningLevelRatio", "90"}}, {{"commitLogDiskRatio", "-1.0"}}, unknown);
   EXPECT_TRUE(unknown.list().empty());
 }
 
