@@ -47,7 +47,7 @@ def test_every_age_is_right_and_the_connections_last(broker, gantry, name):
 
 @pytest.mark.long
 @pytest.mark.seconds(1200)
-def test_2000_delay_targets_of_48_partitions_fit_into_the_charts_memory(broker, gantry, name):
+def test_2000_delay_targets_of_48_partitions_fit_into_the_charts_memory(broker, gantry, name, monkeypatch):
     """The peak resident size is a stricter judge than a container's limit, which lets the kernel drop mapped files."""
     topics = [f"{name}.orders.fulfilment.events-{number}" for number in range(100)]
     groups = {f"{name}.fulfilment-service-{number}": topics[number % len(topics)] for number in range(2000)}
@@ -58,7 +58,7 @@ def test_2000_delay_targets_of_48_partitions_fit_into_the_charts_memory(broker, 
     for number, (group, topic) in enumerate(groups.items()):
         broker.commit(group, topic, [number // len(topics)] * 48)
 
-    gantry.env["GANTRY_MEMORY_LIMIT_MIB"] = "256"
+    monkeypatch.setitem(gantry.env, "GANTRY_MEMORY_LIMIT_MIB", "256")
     with gantry.scaler({}) as scaler, ThreadPoolExecutor(32) as pool:
         triggers = [
             scaler.trigger(broker.bootstrap, group, topic=topic, targetDelaySeconds="60")
