@@ -29,12 +29,12 @@ struct Listed {
 };
 
 std::vector<std::string> broker_advice(std::string_view what, const controller::Properties& settings,
-                                          std::int32_t version, Findings& findings) {
+                                       std::int32_t version, Findings& findings) {
   return advise_on_broker(what, Listed(settings).config(), version, findings);
 }
 
 void disk_advice(std::string_view what, const controller::Properties& settings,
-                    const std::map<std::string, std::string>& runtime_info, Findings& findings) {
+                 const std::map<std::string, std::string>& runtime_info, Findings& findings) {
   advise_on_disk(what, Listed(settings).config(), runtime_info, findings);
 }
 
@@ -61,8 +61,8 @@ TEST(FailoverAdvice, GivenTheDefaultsThenEachThatLosesMessagesIsWarnedOfWithWhat
 TEST(FailoverAdvice, GivenSafeSettingsThenSo) {
   Findings findings;
   broker_advice("broker a",
-                   {{"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}},
-                   kV531, findings);
+                {{"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}},
+                kV531, findings);
   ASSERT_EQ(findings.list().size(), 1u);
   EXPECT_THAT(told(findings), HasSubstr("\"state\":\"ok\""));
 }
@@ -118,7 +118,7 @@ TEST(FailoverAdvice, OnlyAMastersFullDiskFails) {
   for (const auto& one : cases) {
     Findings findings;
     disk_advice("b", {{"brokerRole", one.role}, {"diskSpaceWarningLevelRatio", one.limit}},
-                   {{"commitLogDiskRatio", one.commit_log}, {"consumeQueueDiskRatio", one.queues}}, findings);
+                {{"commitLogDiskRatio", one.commit_log}, {"consumeQueueDiskRatio", one.queues}}, findings);
     EXPECT_EQ(findings.list().at(0).at("state"), one.state) << told(findings);
   }
   Findings unknown;
