@@ -5,9 +5,9 @@
 
 namespace gantry::http {
 
-// Turns "host:port/" into "http://host:port".
+// Turns "host:port/" into "http://host:port". A URL keeps its scheme.
 inline std::string page_url(std::string text) {
-  if (!text.starts_with("http://")) text = "http://" + text;
+  if (!text.contains("://")) text = "http://" + text;
   while (text.ends_with('/')) text.pop_back();
   return text;
 }
