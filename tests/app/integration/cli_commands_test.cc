@@ -115,7 +115,10 @@ TEST_F(Commands, GivenTopicsAndGroupsThenTheyAreListedDescribedResetAndDeleted) 
   EXPECT_EQ(run({"group", "delete", "--group", "workers"}).code, 1) << "there is none any more";
   EXPECT_EQ(run({"topic", "delete", "--topic", "orders"}).code, 0);
   EXPECT_EQ(run({"topic", "describe", "--topic", "orders"}).code, 1);
-  EXPECT_EQ(run({"topic", "delete", "--topic", "orders"}).code, 1);
+  const Ended repeated = run({"topic", "delete", "--topic", "orders"});
+  EXPECT_EQ(repeated.code, 1);
+  EXPECT_TRUE(repeated.err.contains("deleting topic orders: it does not exist")) << repeated.err;
+  EXPECT_FALSE(repeated.err.contains("topic create")) << repeated.err;
 }
 
 TEST_F(Commands, GivenATopicWithMessagesWhenItWouldLoseQueuesThenItIsRefused) {

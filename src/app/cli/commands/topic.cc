@@ -250,7 +250,10 @@ asio::awaitable<Result<void>> check_no_subscriber(AdminQueries& admin, std::stri
 asio::awaitable<Result<void>> delete_on_all_replicas(const TopicOptions& options, ClusterPtr cluster) {
   AdminQueries admin(cluster);
   const auto route = co_await cluster->route(options.topic);
-  if (!route && !options.is_forced) co_return std::unexpected(route.error());
+  if (!route && !options.is_forced) {
+    if (route.error().code != Errc::not_found) co_return std::unexpected(route.error());
+    co_return fail(Errc::not_found, "it does not exist, or its broker is down (see: gantry topic list, gantry doctor)");
+  }
   if (const auto confirmed = co_await confirm_masters(cluster, {}); !confirmed) co_return confirmed;
   std::set<std::string> brokers;
   if (route) {
