@@ -31,7 +31,7 @@ spec:
       terminationGracePeriodSeconds: 10
       containers:
         - name: worker
-          image: gantry:0.11.0-dev # of `make image`
+          image: gantry:0.11.0 # of `make image`
           imagePullPolicy: IfNotPresent
           command: ["gantry", "consume", "--namesrv", "$(NAMESRV)", "--topic", "orders"]
           # 20 ms of pretended work a message: one worker does about 50 a second. The JSON lines let `gantry up` count

@@ -14,7 +14,7 @@ spec:
     spec:
       initContainers:
         - name: proxy
-          image: gantry:0.11.0-dev
+          image: gantry:0.11.0
           restartPolicy: Always # a sidecar: up before the application, and stopped after it
           args:
             - proxy
@@ -44,5 +44,5 @@ spec:
             limits: {memory: 256Mi}
       containers:
         - name: worker
-          image: gantry:0.11.0-dev # yours, with the name server 127.0.0.1:8080
+          image: gantry:0.11.0 # yours, with the name server 127.0.0.1:8080
           args: [consume, --namesrv, "127.0.0.1:8080", --topic, orders, --group, orders-workers]

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -44,7 +44,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -62,7 +62,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 # a controller asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -75,7 +75,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   controller.yaml: |
     dataDirectory: /var/lib/gantry/data
@@ -103,7 +103,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
     gantry/service: peers
 spec:
   clusterIP: None
@@ -131,7 +131,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-controller
@@ -151,7 +151,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 3
   serviceName: gantry-controller-peers
@@ -175,7 +175,7 @@ spec:
         app.kubernetes.io/component: controller
         app.kubernetes.io/instance: gantry-controller
         app.kubernetes.io/name: gantry-controller
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: f5bde00eb8d081d4c38640e7b4189cd923fe7c56df36f6f76e7391c24ffd9f26
@@ -212,7 +212,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - controller

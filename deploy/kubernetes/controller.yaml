@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -44,7 +44,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -62,7 +62,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 # a controller asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -75,7 +75,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   controller.yaml: |
     dataDirectory: /var/lib/gantry/data
@@ -97,7 +97,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
     gantry/service: peers
 spec:
   clusterIP: None
@@ -125,7 +125,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-controller
@@ -145,7 +145,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 3
   serviceName: gantry-controller-peers
@@ -169,7 +169,7 @@ spec:
         app.kubernetes.io/component: controller
         app.kubernetes.io/instance: gantry-controller
         app.kubernetes.io/name: gantry-controller
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 4cd94331263cb72e5635b574a480b0ed57cd929a52175081ef6655d95121bb45
@@ -206,7 +206,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - controller

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -51,7 +51,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -69,7 +69,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -82,7 +82,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   scaler.yaml: |
     metricsApi:
@@ -104,7 +104,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 ---
 # A pod's lag is that of the queues whose consumer connects from the pod's address.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -115,7 +115,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -130,7 +130,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 rules:
   - apiGroups:
       - custom.metrics.k8s.io
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -164,7 +164,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -183,7 +183,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -200,7 +200,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -219,7 +219,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -238,7 +238,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -265,7 +265,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 2
   selector:
@@ -284,7 +284,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 294f912b15a7b8c24f75d45e9e5aae87358ce8ae7ca652ad3b1162a41a3c5ec1
@@ -303,7 +303,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -389,7 +389,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   group: external.metrics.k8s.io
   version: v1beta1
@@ -409,7 +409,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   group: custom.metrics.k8s.io
   version: v1beta2

@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -52,7 +52,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -70,7 +70,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -83,7 +83,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   mesh.yaml: |
     clusters:
@@ -112,7 +112,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   type: ClusterIP
   selector:
@@ -140,7 +140,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -162,7 +162,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 2
   selector:
@@ -181,7 +181,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -205,7 +205,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - proxy

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -110,7 +110,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -128,7 +128,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -141,7 +141,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   mesh.yaml: |
     clusters:
@@ -157,7 +157,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   type: ClusterIP
   selector:
@@ -371,7 +371,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -393,7 +393,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 2
   selector:
@@ -412,7 +412,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -436,7 +436,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - proxy

@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -46,7 +46,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -86,7 +86,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -104,7 +104,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   scaler.yaml: |
     credentials:
@@ -141,7 +141,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 ---
 # The page shows what scales on us: only reading, and only these.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -152,7 +152,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -173,7 +173,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -192,7 +192,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -208,7 +208,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -227,7 +227,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -247,7 +247,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -275,7 +275,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   clusterIP: None
   selector:
@@ -296,7 +296,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 2
   selector:
@@ -315,7 +315,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: dec5b5dfc4e3933152f8283a53e4f5638e2867ab3224be1963124a36af14eb9f
@@ -334,7 +334,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -439,7 +439,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 1
   selector:
@@ -453,7 +453,7 @@ spec:
         app.kubernetes.io/component: exporter
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
     spec:
       serviceAccountName: gantry-scaler
       automountServiceAccountToken: false
@@ -468,7 +468,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: exporter
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - exporter

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -53,7 +53,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -71,7 +71,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -84,7 +84,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   scaler.yaml: |
     {}
@@ -99,7 +99,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 ---
 # The page shows what scales on us: only reading, and only these.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -110,7 +110,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -131,7 +131,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -150,7 +150,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -166,7 +166,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -185,7 +185,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -213,7 +213,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   clusterIP: None
   selector:
@@ -234,7 +234,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 2
   selector:
@@ -253,7 +253,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
@@ -272,7 +272,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - scaler

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   failurePolicy: Fail
   # A second run would undo what webhooks have changed in the sidecar, such as its image.
@@ -185,7 +185,7 @@ spec:
         variables.conflicts.filter(problem, problem != '')[?0].orValue('')
     - name: image
       expression: |-
-        "gantry:0.11.0-dev"
+        "gantry:0.11.0"
     - name: secrets
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
@@ -347,7 +347,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   policyName: gantry-sidecar
 ---
@@ -359,7 +359,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -557,7 +557,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -703,7 +703,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   policyName: gantry-sidecar
   validationActions: [Deny]
@@ -716,7 +716,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   policyName: gantry-sidecar-warnings
   validationActions: [Warn]

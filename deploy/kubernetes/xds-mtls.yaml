@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   podSelector:
     matchLabels:
@@ -46,7 +46,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -64,7 +64,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -76,7 +76,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 data:
   mesh.yaml: |
     clusters:
@@ -102,7 +102,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-xds
@@ -127,7 +127,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.11.0-dev"
+    app.kubernetes.io/version: "0.11.0"
 spec:
   replicas: 2
   selector:
@@ -146,7 +146,7 @@ spec:
         app.kubernetes.io/component: xds
         app.kubernetes.io/instance: gantry-xds
         app.kubernetes.io/name: gantry-xds
-        app.kubernetes.io/version: "0.11.0-dev"
+        app.kubernetes.io/version: "0.11.0"
     spec:
       serviceAccountName: gantry-xds
       automountServiceAccountToken: false
@@ -170,7 +170,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: xds
-          image: "gantry:0.11.0-dev"
+          image: "gantry:0.11.0"
           imagePullPolicy: IfNotPresent
           args:
             - xds

@@ -14,7 +14,7 @@ spec:
     spec:
       containers:
         - name: worker
-          image: gantry:0.11.0-dev
+          image: gantry:0.11.0
           command: [gantry, consume, --topic, invoices, --group, billing, --mode, pull, --cost, 50ms, -o, json]
           env:
             - {name: NAMESRV_ADDR, value: "gantry-proxy.rocketmq:8080"}
