@@ -1,7 +1,8 @@
-"""Reads the logs of Apache's brokers and clients: the evidence of four known races, and the count of requests."""
+"""Reads the logs of Apache's brokers and clients: the evidence of five known races, and the count of requests."""
 
 import collections
 import datetime
+import math
 import re
 
 from . import promises
@@ -16,6 +17,7 @@ _LOWERED_OFFSET = re.compile(
 _POP_AT_SLAVE = re.compile(r"put ck to store fail.*? cid=([^,]+),.*? reviveTime=(\d+),.*SERVICE_NOT_AVAILABLE")
 _STALE_SUBSCRIPTION = re.compile(r"the subscription is not latest, group=(\S+),")
 _SKIPPED_HEARTBEAT = "lock heartBeat, but failed"
+_NEW_VERSION = re.compile(r"subscription changed, group: (\S+) OLD: .*? topic=([^,]+),.*?Version=(\d+).*Version=(\d+)")
 
 
 def _lines(directory, pattern):
@@ -46,18 +48,41 @@ def add_pops_at_slaves(directory, ledger):
             ledger.add("pop-at-slave", group=found[1], popped_at=int(found[2]) / 1000 - promises.POP_INVISIBLE_S)
 
 
-def add_skipped_heartbeats(directory, ledger):
-    """After a rebalance, a Java client skips its heartbeat if another is in flight. Its pulls fail until the next."""
+def _overwritten_heartbeats(log):
+    """The groups and times at which two heartbeats replaced the same version, and the broker kept the older one.
+
+    A version is the client's time in milliseconds.
+    """
+    successors = collections.defaultdict(set)
+    for group, topic, old, new in _NEW_VERSION.findall(log):
+        successors[group, topic, int(old)].add(int(new))
+    for (group, topic, _), versions in successors.items():
+        if min(versions) < max(versions) and (group, topic, min(versions)) in successors:
+            yield group, max(versions) / 1000
+
+
+def add_lost_heartbeats(directory, ledger):
+    """After a rebalance, a Java client's pulls fail until the broker has the new version of its subscription.
+
+    That takes until the next heartbeat if the client skips one because another is in flight, or if the broker
+    overwrites it with that of another member.
+    """
+    overwritten = collections.defaultdict(list)
+    for path in directory.glob("broker-*/logs/rocketmqlogs/broker.log"):
+        for group, at in _overwritten_heartbeats(path.read_text(errors="replace")):
+            overwritten[group].append(at)
     for path in directory.glob("*/logs/**/rocketmq_client.log"):
-        skipped_at, failures = None, collections.defaultdict(list)
+        skipped, failures = [], collections.defaultdict(list)
         for line in _lines(path.parent, path.name):
             if _SKIPPED_HEARTBEAT in line:
-                skipped_at = _time_of(line)
-            elif skipped_at and (found := _STALE_SUBSCRIPTION.search(line)):
-                if _time_of(line) < skipped_at + promises.HEARTBEAT_S:
-                    failures[found[1], skipped_at].append(_time_of(line))
+                skipped.append(_time_of(line))
+            elif found := _STALE_SUBSCRIPTION.search(line):
+                group, failed_at = found[1], _time_of(line)
+                lost_at = max((at for at in skipped + overwritten[group] if at <= failed_at), default=-math.inf)
+                if failed_at < lost_at + promises.HEARTBEAT_S:
+                    failures[group, lost_at].append(failed_at)
         for (group, _), times in failures.items():
-            ledger.add("skipped-heartbeat", group=group, first_failure=times[0], last_failure=times[-1])
+            ledger.add("lost-heartbeat", group=group, first_failure=times[0], last_failure=times[-1])
 
 
 def count_requests(directory):

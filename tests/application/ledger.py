@@ -13,7 +13,7 @@ The test adds what it did and read:
     uncommitted       a group's final lag by the offsets that the broker has stored
     problem           a procedure or a process failed
 
-It also copies `lowered-offset`, `busy-send-back`, `pop-at-slave` and `skipped-heartbeat` from Apache's logs; see
+It also copies `lowered-offset`, `busy-send-back`, `pop-at-slave` and `lost-heartbeat` from Apache's logs; see
 apache_logs.py.
 """
 
@@ -144,7 +144,7 @@ class Ledger:
             case "lowered-offset":
                 undone = range(int(fields["to"]), int(fields["before"]))
                 self.lowered_offsets[group].append((fields["topic"], int(fields["queue"]), undone))
-            case "skipped-heartbeat":
+            case "lost-heartbeat":
                 first, last = float(fields["first_failure"]), float(fields["last_failure"])
                 self.allowances[group].append(Allowance(first, first, last - first))
             case "dead-letter":

@@ -51,7 +51,7 @@ def _run(run):
             apache_logs.add_lowered_offsets(directory, ledger)
             apache_logs.add_busy_send_backs(directory, ledger)
             apache_logs.add_pops_at_slaves(directory, ledger)
-            apache_logs.add_skipped_heartbeats(directory, ledger)
+            apache_logs.add_lost_heartbeats(directory, ledger)
             ledger.close()
             findings = checker.check(ledger)
             print(report.render(ledger, findings), flush=True)

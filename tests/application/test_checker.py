@@ -233,7 +233,33 @@ def test_a_heartbeat_that_the_client_skipped_excuses_a_pause_while_its_pulls_fai
 ):
     write_log(tmp_path / "pod/logs/rocketmqlogs/rocketmq_client.log", *lines)
     ledger = ledger_of(A + handled("a", handled_at))
-    apache_logs.add_skipped_heartbeats(tmp_path, ledger)
+    apache_logs.add_lost_heartbeats(tmp_path, ledger)
+    assert [finding.kind for finding in checker.check(ledger)] == ([] if is_excused else ["paused"])
+
+
+VERSION = "SubscriptionData [classFilterMode=false, topic=t, subString=*, subVersion={}, expressionType=TAG]".format
+OVERWRITTEN = ((1000, 9000), (1000, 9002), (9000, 9002))
+
+
+@pytest.mark.parametrize(
+    "group, changes, failed_at, handled_at, is_excused",
+    [
+        ("g", OVERWRITTEN, (10, 37), 38, True),
+        ("g", OVERWRITTEN, (10, 11), 38, False),
+        ("g", OVERWRITTEN, (10, 37, 50), 51, False),
+        ("other", OVERWRITTEN, (10, 37), 38, False),
+        ("g", ((1000, 9000), (1000, 9002), (9002, 40000)), (10, 37), 38, False),  # The newer one was kept.
+        ("g", ((1000, 9000), (9000, 9002)), (10, 37), 38, False),  # The second heartbeat only came late.
+    ],
+)
+def test_a_heartbeat_that_the_broker_overwrote_excuses_a_pause_while_pulls_fail(
+    tmp_path, group, changes, failed_at, handled_at, is_excused
+):
+    lines = (f"subscription changed, group: {group} OLD: {VERSION(old)} NEW: {VERSION(new)}" for old, new in changes)
+    write_log(tmp_path / "broker-0/logs/rocketmqlogs/broker.log", *lines)
+    write_log(tmp_path / "pod/logs/rocketmqlogs/rocketmq_client.log", *(STALE(at, "g") for at in failed_at))
+    ledger = ledger_of(A + handled("a", handled_at))
+    apache_logs.add_lost_heartbeats(tmp_path, ledger)
     assert [finding.kind for finding in checker.check(ledger)] == ([] if is_excused else ["paused"])
 
 
