@@ -309,6 +309,7 @@ void RaftThread::use_tls(std::shared_ptr<net::TlsContext> client, std::shared_pt
 
 void RaftThread::status(StatusCallback done) {
   impl_->on_raft([impl = impl_.get(), done = std::move(done)]() mutable {
+    impl->driver().run();  // Otherwise the status could name a leader of which the service has not heard yet.
     impl->driver().ask([](raft::Group& group) { return group.status(); }, std::move(done));
   });
 }
