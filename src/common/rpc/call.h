@@ -49,6 +49,9 @@ class Call : public std::enable_shared_from_this<Call> {
   // While paused, on_message and on_ended are not called, and HTTP/2 flow control stops the client's stream.
   void pause_reading() { paused_ = true; }
   void resume_reading();
+  // Call it from on_message. If that message exceeds the stream's window, it keeps its room in LargeMessages until the
+  // call ends, so that later large messages wait at their clients.
+  void keep_room() { keeps_room_ = true; }
 
   const Peer& peer() const { return *peer_; }
   const Metadata& metadata() const { return metadata_; }  // empty without MethodOptions::keep_metadata
@@ -81,6 +84,7 @@ class Call : public std::enable_shared_from_this<Call> {
   bool finished_ = false;
   bool gone_ = false;
   bool paused_ = false;
+  bool keeps_room_ = false;
   bool long_lived_ = false;  // a stream: ended with OK when the server drains
 };
 

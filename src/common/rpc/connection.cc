@@ -277,8 +277,9 @@ void Connection::read_messages(Stream& stream) {
     if (!message) return call->finish(to_status(message.error()));
     if (!*message) break;
     stream.due = Clock::time_point::max();
-    stream.claim.reset();
+    auto claim = std::move(stream.claim);
     if (call->on_message) call->on_message(std::move(**message));
+    if (call->keeps_room_) stream.kept_claim = std::move(claim);
   }
   if (!stream.ended || !call || !call->is_open() || call->paused_) return;
   if (std::exchange(stream.end_reported, true)) return;
@@ -454,6 +455,7 @@ void Connection::stream_closed(std::int32_t id) {
   count_call(stream.counts, code == Code::ok && !in_response.empty() ? in_response : status_name(code));
   unfinished_bytes_.give_back(stream.unfinished_bytes + stream.metadata_bytes);
   stream.claim.reset();
+  stream.kept_claim.reset();
   drop_unsent(*stream.call);
   stream.call->reader_.clear();  // who serves the call may keep it
   stream.call->gone_ = true;

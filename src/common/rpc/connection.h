@@ -84,6 +84,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::size_t window_bytes = 0;                      // received, and not yet returned to the flow-control window
     std::size_t unfinished_bytes = 0;                  // taken of the budget
     std::unique_ptr<LargeMessages::Claim> claim;       // for the message that is arriving, if it exceeds the window
+    std::unique_ptr<LargeMessages::Claim> kept_claim;  // see Call::keep_room()
     Clock::time_point due = Clock::time_point::max();  // until then the caller has to go on: see caller_timeout
     bool admitted = false;
     bool ended = false;  // by the caller

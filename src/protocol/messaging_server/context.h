@@ -34,13 +34,17 @@ struct Context {
         config(std::move(its_config)),
         backend(std::move(its_backend)),
         memory(limits),
-        response_bytes_max(std::min(limits.one_max, limits.all_max)) {}
+        response_bytes_max(std::min(limits.one_max, limits.all_max)),
+        congested_bytes(limits.all_max / 8 * 3) {}
 
   boost::asio::io_context& io;
   Config config;
   Backend backend;
   rpc::Budget memory;  // Requests in flight, and received messages that wait for their client. Beyond it: 42900.
   const std::size_t response_bytes_max;  // What one client can have of that.
+  // Beyond this much `memory`, a large send keeps its room until its broker responds. That room is half as large as
+  // `memory`, so further large sends wait at their clients before `memory` is full.
+  const std::size_t congested_bytes;
   queueing::BrokerClocks broker_clocks;
   net::LogLimit log_limit;
   const std::uint32_t instance = std::random_device()();  // Tells this process from other replicas.

@@ -73,6 +73,8 @@ Outcome<void> send_message(const ClientPtr& client, const CallPtr& call, v2::Sen
   if (!publication) return std::unexpected(publication.error());
   const std::size_t bytes = publication->body.size() + publication->properties.size();  // While it waits for the route.
   if (!client->peer->memory().take(bytes)) return reject(v2::TOO_MANY_REQUESTS, "too many messages are in flight");
+  if (const Context& context = client->peer->context(); context.memory.used() > context.congested_bytes)
+    call->keep_room();
   client->metadata->route(
       *topic, Freshness::cached,
       [client, call, bytes, publication = std::move(*publication)](const Metadata::Route& route) mutable {
