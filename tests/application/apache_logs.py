@@ -11,6 +11,7 @@ _BUSY_SEND_BACK = re.compile(
     r"Failed to send message back, consumerGroup=([^,]+),.*? reconsumeTimes=(\d+),.*?\bKEYS=([\w-]+).*\n"
     r".*\[TIMEOUT_CLEAN_QUEUE\]broker busy"
 )
+_BUSY_RESPONSES = re.compile(r"ResponseCode Distribution: .*[{ ]2:")
 _LOWERED_OFFSET = re.compile(
     r"offset less than store.* key=(\S+)@(\S+), queueId=(\d+), requestOffset=(\d+), storeOffset=(\d+)"
 )
@@ -27,7 +28,8 @@ def _lines(directory, pattern):
 
 def _time_of(line):
     """Apache's logs are in GMT+8 on every machine."""
-    return datetime.datetime.fromisoformat(f"{line[:23]}+08:00").timestamp()
+    day, time, _ = line.split(maxsplit=2)
+    return datetime.datetime.fromisoformat(f"{day} {time}+08:00").timestamp()
 
 
 def add_lowered_offsets(directory, ledger):
@@ -93,7 +95,18 @@ def count_requests(directory):
 
 
 def add_busy_send_backs(directory, ledger):
-    """If a busy broker rejects a failed message, Java's client sends it to the retry topic, also after its last try."""
+    """If a busy broker rejects a failed message, the client tries it again, also after its last try.
+
+    Java's client logs the rejection. The proxy withholds it from Go's client, which would drop the message, so the
+    evidence there is the broker's count of busy responses. It is logged each second, without milliseconds.
+    """
     for log in directory.glob("*/logs/rocketmqlogs/rocketmq_client.log"):
         for group, retries, key in _BUSY_SEND_BACK.findall(log.read_text(errors="replace")):
             ledger.add("busy-send-back", group=group, key=key, retries=retries)
+    lines = _lines(directory, "broker-*/logs/rocketmqlogs/broker_traffic.log")
+    busy_at = [_time_of(line) for line in lines if _BUSY_RESPONSES.search(line)]
+    for group in (group for group in ledger.groups.values() if group.deployment == "go"):
+        for key, calls in ledger.calls[group.name].items():
+            for call in calls:
+                if call.outcome == "given-up" and any(-1 < at - call.end < 2 for at in busy_at):
+                    ledger.add("busy-send-back", group=group.name, key=key, retries=call.retries)

@@ -32,9 +32,9 @@ def entry(kind, at, **fields):
     return [(kind, at, {"group": "g", **fields})]
 
 
-def ledger_of(entries, client="push", file=None):
+def ledger_of(entries, client="push", file=None, deployment="direct"):
     ledger = Ledger(file)
-    ledger.add("group", 0, **dataclasses.asdict(Group("g", "direct", client, "t", tag="a")))
+    ledger.add("group", 0, **dataclasses.asdict(Group("g", deployment, client, "t", tag="a")))
     for kind, at, fields in entries:
         ledger.add(kind, at, **fields)
     ledger.add("event", 300, name="end")
@@ -198,6 +198,28 @@ def test_a_busy_broker_excuses_one_more_try(tmp_path, key, error, retries, is_ex
     line = f"Failed to send message back, consumerGroup=g, reconsumeTimes=0, KEYS={key}, WAIT=false\nDESC: {error}"
     write_log(tmp_path / "pod/logs/rocketmqlogs/rocketmq_client.log", line)
     ledger = ledger_of(A + handled("a", 11, outcome="given-up") + handled("a", 41, outcome="given-up", retries=retries))
+    apache_logs.add_busy_send_backs(tmp_path, ledger)
+    assert ("repeated" not in [finding.kind for finding in checker.check(ledger)]) == is_excused
+
+
+@pytest.mark.parametrize(
+    "deployment, second, codes, retries, is_excused",
+    [
+        ("go", 11, "0:91, 2:3", 1, True),
+        ("go", 11, "0:91, 2:3", 0, False),
+        ("go", 11, "0:2, 22:3", 1, False),
+        ("go", 10, "0:91, 2:3", 1, False),
+        ("go", 13, "0:91, 2:3", 1, False),
+        ("direct", 11, "0:91, 2:3", 1, False),
+    ],
+)
+def test_a_broker_that_was_busy_just_then_excuses_one_more_try_in_go(
+    tmp_path, deployment, second, codes, retries, is_excused
+):
+    line = f"1970-01-01 08:00:{second} INFO Netty - Port: 1, ResponseCode Distribution: {{{codes}}}"
+    write_log(tmp_path / "broker-0/logs/rocketmqlogs/broker_traffic.log", line)
+    calls = handled("a", 11, outcome="given-up") + handled("a", 19, outcome="given-up", retries=retries)
+    ledger = ledger_of(A + calls, deployment=deployment)
     apache_logs.add_busy_send_backs(tmp_path, ledger)
     assert ("repeated" not in [finding.kind for finding in checker.check(ledger)]) == is_excused
 
