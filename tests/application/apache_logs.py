@@ -1,11 +1,14 @@
-"""Reads the logs of Apache's brokers and clients: the evidence of five known races, and the count of requests."""
+"""Reads the logs of Apache's brokers and clients: the evidence of six known races, and the count of requests."""
 
 import collections
+import dataclasses
 import datetime
 import math
+import pathlib
 import re
 
-from . import promises
+from . import promises, workload
+from .ledger import Ledger
 
 _BUSY_SEND_BACK = re.compile(
     r"Failed to send message back, consumerGroup=([^,]+),.*? reconsumeTimes=(\d+),.*?\bKEYS=([\w-]+).*\n"
@@ -19,6 +22,17 @@ _POP_AT_SLAVE = re.compile(r"put ck to store fail.*? cid=([^,]+),.*? reviveTime=
 _STALE_SUBSCRIPTION = re.compile(r"the subscription is not latest, group=(\S+),")
 _SKIPPED_HEARTBEAT = "lock heartBeat, but failed"
 _NEW_VERSION = re.compile(r"subscription changed, group: (\S+) OLD: .*? topic=([^,]+),.*?Version=(\d+).*Version=(\d+)")
+# Netty writes "!" between the addresses of a closed connection.
+_CLOSED_MEMBER = re.compile(r"new consumer connected, group: (\S+) .* ! R:.*lastUpdateTimestamp=(\d+)")
+_REBALANCE = re.compile(r"result changed\..* group=(\S+), topic=[^%\s]+,.* cidAllSize=(\d+), \w+Size=(\d+)")
+
+
+@dataclasses.dataclass(frozen=True, order=True)
+class Rebalance:
+    at: float
+    group: str
+    members: int
+    queues: int  # Those that this client took.
 
 
 def _lines(directory, pattern):
@@ -85,6 +99,34 @@ def add_lost_heartbeats(directory, ledger):
                     failures[group, lost_at].append(failed_at)
         for (group, _), times in failures.items():
             ledger.add("lost-heartbeat", group=group, first_failure=times[0], last_failure=times[-1])
+
+
+def rebalances(directory: pathlib.Path) -> list[Rebalance]:
+    """Of all Java clients, oldest first, and without those of retry topics."""
+    lines = _lines(directory, "*/logs/**/rocketmq_client.log")
+    matches = ((line, found) for line in lines if (found := _REBALANCE.search(line)))
+    return sorted(Rebalance(_time_of(line), found[1], int(found[2]), int(found[3])) for line, found in matches)
+
+
+def add_closed_members(directory: pathlib.Path, ledger: Ledger) -> None:
+    """A slow broker can handle a heartbeat after the client has timed out and closed that connection.
+
+    The connection then counts as a member until it expires, and the queues of that member have no consumer. The pause
+    begins when a client counts more members than there are pods. Only a direct client is excused, because a proxy
+    could have closed the connection.
+    """
+    lines = _lines(directory, "broker-*/logs/rocketmqlogs/broker.log")
+    registrations = sorted((int(found[2]) / 1000, found[1]) for found in map(_CLOSED_MEMBER.search, lines) if found)
+    counted, excused_until = rebalances(directory), collections.defaultdict(float)
+    for registered_at, name in registrations:
+        group = ledger.groups.get(name)
+        if group is None or group.deployment not in ("direct", "monolith") or group.uses_grpc:
+            continue
+        expires_at = registered_at + promises.MEMBER_EXPIRY_S
+        too_many = (it.at for it in counted if it.group == name and it.members > workload.PODS[group.deployment])
+        if times := [at for at in too_many if registered_at <= at <= expires_at]:
+            start, excused_until[name] = max(times[0], excused_until[name]), expires_at + promises.REBALANCE_S
+            ledger.add("closed-member", at=registered_at, group=name, start=start, end=excused_until[name])
 
 
 def count_requests(directory):

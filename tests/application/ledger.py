@@ -13,8 +13,8 @@ The test adds what it did and read:
     uncommitted       a group's final lag by the offsets that the broker has stored
     problem           a procedure or a process failed
 
-It also copies `lowered-offset`, `busy-send-back`, `pop-at-slave` and `lost-heartbeat` from Apache's logs; see
-apache_logs.py.
+It also copies `lowered-offset`, `busy-send-back`, `pop-at-slave`, `lost-heartbeat` and `closed-member` from Apache's
+logs; see apache_logs.py.
 """
 
 import collections
@@ -147,6 +147,9 @@ class Ledger:
             case "lost-heartbeat":
                 first, last = float(fields["first_failure"]), float(fields["last_failure"])
                 self.allowances[group].append(Allowance(first, first, last - first))
+            case "closed-member":
+                start, end = float(fields["start"]), float(fields["end"])
+                self.allowances[group].append(Allowance(start, start, end - start))
             case "dead-letter":
                 self.dead_letters[group].add(key)
             case "uncommitted":

@@ -7,6 +7,7 @@ from .workload import PROMPT, SHOP
 ROUTE_REFRESH_S = 30
 HEARTBEAT_S = 30
 REBALANCE_S = 20
+MEMBER_EXPIRY_S = 130  # A broker drops a member that is silent for 120 s, and checks that every 10 s.
 QUEUE_LOCK_S = 60
 POP_INVISIBLE_S = 60  # Also the lease of a gRPC consumer's messages.
 CONVERTED_INVISIBLE_S = 30

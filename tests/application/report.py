@@ -4,6 +4,7 @@ import collections
 import sys
 
 from . import checker
+from .apache_logs import Rebalance
 from .ledger import Ledger
 from .workload import PRODUCERS, PROMPT
 
@@ -58,6 +59,16 @@ def lowered_offsets(ledger, findings):
     for group in sorted({finding.subject for finding in findings if finding.kind in ("repeated", "lag")}):
         for topic, queue, undone in ledger.lowered_offsets[group]:
             yield f"{group}: a broker lowered the offset of {topic} queue {queue} from {undone.stop} to {undone.start}"
+
+
+def rebalances(ledger: Ledger, findings: list[checker.Finding], logged: list[Rebalance]) -> list[str]:
+    """The rebalances of groups with a pause or a loss."""
+    groups = {finding.subject for finding in findings if finding.kind in ("paused", "lost")}
+    return [
+        f"{it.at - ledger.first_at:7.1f} s  {it.group}: a client counted {it.members} members, took {it.queues} queues"
+        for it in logged
+        if it.group in groups
+    ]
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import time
 
 from support.waiting import eventually
 
-from . import checker, promises, workload
+from . import apache_logs, checker, promises, workload
 from .events import EVENTS
 
 # A message counts as lost when it is this much later than all events explain.
@@ -22,6 +22,9 @@ def run(system, steps):
     _wait_until_sends_succeed(system.ledger)
     system.ledger.add("event", name="end-of-traffic")
     system.stop_traffic()
+    _wait_until_quiet(system.ledger)
+    # Such a member can outlast the first wait.
+    apache_logs.add_closed_members(system.directory, system.ledger)
     _wait_until_quiet(system.ledger)
     _leave_a_backlog(system)
     _read_lags(system)

@@ -41,7 +41,7 @@ class System:
     def __init__(self, run, directory, stack, ledger):
         seed, roles = run.seed, run.active_roles
         self.roles, self.ledger = roles, ledger
-        self._seed, self._directory, self._stack = seed, directory, stack
+        self._seed, self.directory, self._stack = seed, directory, stack
         self._pod_numbers = itertools.count()
         self._streams = {topic: self._messages(topic) for topic in (*workload.QUEUES, *workload.KEYS, "signals")}
         self._sending = threading.Lock()
@@ -80,7 +80,7 @@ class System:
         return periodic
 
     def _start_watchers(self):
-        self.watchers = watchers.Watchers(self.roles, self.cluster.namesrv, self._directory, self._stack, self.security)
+        self.watchers = watchers.Watchers(self.roles, self.cluster.namesrv, self.directory, self._stack, self.security)
         self._every(watchers.HPA_INTERVAL_S, lambda: self.watchers.poll_scalers(self.groups))
         if "commands" in self.roles:
             choices = random.Random(f"{self._seed} commands")
@@ -112,9 +112,9 @@ class System:
         if "proxy" in self.roles and deployment != "monolith":
             options = [*self._conversion_options(deployment), *self.security.options("proxy")]
             proxy = Proxy(
-                self.cluster.namesrv, options, self._directory / f"{name}-proxy", self._stack, self.security.admin
+                self.cluster.namesrv, options, self.directory / f"{name}-proxy", self._stack, self.security.admin
             )
-        pod = Pod(name, self._directory, self._stack, self.ledger, self.security, proxy)
+        pod = Pod(name, self.directory, self._stack, self.ledger, self.security, proxy)
         for group in self.groups_of(deployment):
             self.consume(pod, group)
         return pod

@@ -58,6 +58,8 @@ def _run(run):
     system.costs.save(directory, ledger, findings)
     if findings:
         print(*itertools.islice(report.lowered_offsets(ledger, findings), MAX_WARNINGS), sep="\n")
+        rebalances = report.rebalances(ledger, findings, apache_logs.rebalances(directory))
+        print(*rebalances[-MAX_WARNINGS:], sep="\n")
         advice = f"To repeat the run: {run.command}\nAdd WITHOUT_GANTRY=1 to see whether Gantry is the cause."
         pytest.fail(f"{len(findings)} findings; see the timeline. {advice}", pytrace=False)
     assert all(ledger.calls[name] for name in ledger.groups), "a group received no message at all"

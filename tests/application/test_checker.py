@@ -285,6 +285,51 @@ def test_a_heartbeat_that_the_broker_overwrote_excuses_a_pause_while_pulls_fail(
     assert [finding.kind for finding in checker.check(ledger)] == ([] if is_excused else ["paused"])
 
 
+CONNECTED = (
+    "new consumer connected, group: {} CONSUME_PASSIVELY CLUSTERING channel: ClientChannelInfo [channel=[id: 0x1, "
+    "L:/127.0.0.1:1 {} R:/127.0.0.1:2], clientId=a, language=JAVA, version=515, lastUpdateTimestamp={}000]"
+).format
+COUNTED = (
+    "1970-01-01 08:{}.000 INFO  [1] [RebalanceService] - client rebalanced result changed. "
+    "allocateMessageQueueStrategyName=AVG, group={}, topic=t, clientId=a, mqAllSize=4, cidAllSize={}, "
+    "rebalanceResultSize=1, rebalanceResultSet=[]"
+).format
+CLOSED, THREE = CONNECTED("g", "!", 8), COUNTED("00:09", "g", 3)
+
+
+@pytest.mark.parametrize(
+    "deployment, connections, rebalance, handled_at, is_excused",
+    [
+        ("direct", [CLOSED], THREE, 158, True),
+        ("direct", [CLOSED], THREE, 165, False),
+        ("direct", [CLOSED, CLOSED], THREE, 165, False),
+        ("direct", [CLOSED, CONNECTED("g", "!", 9)], THREE, 165, False),
+        ("meshed", [CLOSED], THREE, 158, False),
+        ("direct", [CONNECTED("g", "-", 8)], THREE, 158, False),
+        ("direct", [CONNECTED("other", "!", 8)], THREE, 158, False),
+        ("direct", [CLOSED], COUNTED("00:09", "g", 2), 158, False),
+        ("direct", [CLOSED], COUNTED("00:09", "other", 3), 158, False),
+        ("direct", [CLOSED], COUNTED("00:07", "g", 3), 158, False),
+        ("direct", [CLOSED], COUNTED("01:00", "g", 3), 158, False),
+    ],
+)
+def test_a_closed_connection_that_counts_as_a_member_excuses_a_pause_until_it_expires(
+    tmp_path, deployment, connections, rebalance, handled_at, is_excused
+):
+    write_log(tmp_path / "broker-0/logs/rocketmqlogs/broker.log", *connections)
+    write_log(tmp_path / "pod/logs/rocketmqlogs/rocketmq_client.log", rebalance)
+    ledger = ledger_of(A + handled("a", handled_at), deployment=deployment)
+    apache_logs.add_closed_members(tmp_path, ledger)
+    assert [finding.kind for finding in checker.check(ledger)] == ([] if is_excused else ["paused"])
+
+
+def test_the_report_lists_the_rebalances_of_a_paused_group(tmp_path):
+    write_log(tmp_path / "pod/logs/rocketmqlogs/rocketmq_client.log", THREE, COUNTED("00:09", "other", 2))
+    ledger = ledger_of(A + handled("a", 158))
+    lines = report.rebalances(ledger, checker.check(ledger), apache_logs.rebalances(tmp_path))
+    assert lines == ["    9.0 s  g: a client counted 3 members, took 1 queues"]
+
+
 def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
     drawn = set()
     for seed in range(500):
