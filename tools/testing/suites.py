@@ -32,6 +32,23 @@ PROXY_FAULTS = tuple(
 )
 # These wait for visits and for expiring offsets in real time.
 KAFKA_IDLE = tuple(f"tests/monitoring/peers/kafka/test_{name}.py" for name in ("doubts", "idle_workloads"))
+# These size and scale Kafka consumers. They take about as long as the other Kafka tests together.
+KAFKA_SCALING = tuple(
+    f"tests/monitoring/peers/kafka/test_{name}.py"
+    for name in (
+        "assignors",
+        "demo",
+        "init_all_kafka",
+        "init_kafka",
+        "keda_takeover",
+        "shared_scaler",
+        "streams",
+        "streams_measurements",
+        "streams_tasks",
+        "up",
+    )
+)
+KAFKA = "kafka source_kafka exporter init doctor up examples"
 
 PURE_FOLDERS = tuple(
     name for name, folder in FOLDERS.items() if folder.pure and (ROOT / "tests" / folder.group / "unit" / name).is_dir()
@@ -144,12 +161,8 @@ PEERS = [
         "scaler metrics_api kube kube_api scaling triggers simulator init injection capture deploy",
         minutes=30,
     ),
-    _python(
-        "kafka",
-        "monitoring/peers/kafka",
-        "kafka source_kafka exporter init doctor up examples",
-        *(f"--ignore={file}" for file in KAFKA_IDLE),
-    ),
+    _python("kafka", "monitoring/peers/kafka", KAFKA, *(f"--ignore={file}" for file in (*KAFKA_IDLE, *KAFKA_SCALING))),
+    Suite("kafka-scaling", "pytest", KAFKA_SCALING, tuple(KAFKA.split()), alone=False),
     _python("lag", "monitoring/peers/lag", "lag backlog source_rocketmq doctor"),
     _python("pull-via-pop", "mesh/peers/pull_via_pop", "pull_via_pop proxy doctor", minutes=30),
     _python("grpc", "protocol/peers/grpc", "messaging messaging_server rpc broker proxy authorization"),
