@@ -23,7 +23,7 @@ def run(system, steps):
     system.ledger.add("event", name="end-of-traffic")
     system.stop_traffic()
     _wait_until_quiet(system.ledger)
-    # Such a member can outlast the first wait.
+    # A closed connection that counts as a member can delay messages beyond the first wait.
     apache_logs.add_closed_members(system.directory, system.ledger)
     _wait_until_quiet(system.ledger)
     _leave_a_backlog(system)
